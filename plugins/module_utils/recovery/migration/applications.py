@@ -9,6 +9,7 @@ client that was seen can refuse a switch, and everything else is a warning.
 from __future__ import annotations
 
 import contextlib
+import enum
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
@@ -49,6 +50,13 @@ CLIENTS = "migration-clients"
 # Findings of an upgrade whose advice ignores the options of the new nodes. This file says what applies instead.
 REPLACED = (catalog.TCP_CLIENTS.code, catalog.OLD_TCP_CLIENTS.code, catalog.ANONYMOUS.code)
 _APPLY = Remedy("To apply changes of eventstore_database_options", Playbook("site"))
+
+
+class TcpPort(enum.Enum):
+    """The two kinds of ports for TCP clients, as a message describes them."""
+
+    PLAIN = "without TLS"
+    TLS = "with TLS"
 
 
 class Side(t.NamedTuple):
@@ -140,40 +148,40 @@ class Applications(t.NamedTuple):
             f"If no application depends on that, to switch: {switch}",
         ]
 
-    def _list_old_kinds(self) -> set[bool]:
-        """Return the kinds of TCP ports of the old cluster: True for one with TLS, and False for one without."""
+    def _list_old_kinds(self) -> set[TcpPort]:
+        """Return the kinds of TCP ports that the old cluster has."""
         kinds = set()
         for node in self.old.nodes.values():
             if node.plain_tcp:
-                kinds.add(False)
+                kinds.add(TcpPort.PLAIN)
             if node.tls_tcp:
-                kinds.add(True)
+                kinds.add(TcpPort.TLS)
         return kinds
 
-    def _find_tcp_gaps(self) -> dict[bool, str]:
-        """Map TCP with and without TLS, if the old cluster has it, to the new nodes that lack it, if there are any."""
+    def _find_tcp_gaps(self) -> dict[TcpPort, str]:
+        """Map each kind of port that the old cluster has, but some new nodes lack, to the names of those nodes."""
         lacking = {
-            False: self.new.name_lacking(lambda node: node.plain_tcp),
-            True: self.new.name_lacking(lambda node: node.tls_tcp),
+            TcpPort.PLAIN: self.new.name_lacking(lambda node: node.plain_tcp),
+            TcpPort.TLS: self.new.name_lacking(lambda node: node.tls_tcp),
         }
-        return {has_tls: lacking[has_tls] for has_tls in sorted(self._list_old_kinds()) if lacking[has_tls]}
+        old_kinds = self._list_old_kinds()
+        return {kind: names for kind, names in lacking.items() if names and kind in old_kinds}
 
     def _list_cut_off(self) -> list[Client]:
         """List the clients for which no port is left that they may have used."""
         gaps, kinds, cut_off = self._find_tcp_gaps(), self._list_old_kinds(), []
         for client in self.seen:
-            possible = {client["has_tls"]} if "has_tls" in client else kinds
+            possible = kinds
+            if "has_tls" in client:
+                possible = {TcpPort.TLS if client["has_tls"] else TcpPort.PLAIN}
             if possible <= gaps.keys():
                 cut_off.append(client)
         return cut_off
 
-    def _describe_tcp_gaps(self, gaps: t.Mapping[bool, str]) -> str:
+    def _describe_tcp_gaps(self, gaps: t.Mapping[TcpPort, str]) -> str:
         if lacking := self.new.name_lacking(format_tcp_connection):
             return f"TCP clients cannot connect, because TCP is off on {lacking}"
-        return ". ".join(
-            f"TCP clients {'with' if has_tls else 'without'} TLS cannot connect to {lacking}"
-            for has_tls, lacking in gaps.items()
-        )
+        return ". ".join(f"TCP clients {kind.value} cannot connect to {lacking}" for kind, lacking in gaps.items())
 
     def _advise_on_tcp(self) -> str:
         version = self.new.version
@@ -181,7 +189,7 @@ class Applications(t.NamedTuple):
             return "Give the new nodes the ExtSecureTcpPort and DisableInsecureTCP of the old ones"
         if self.new.name_lacking(format_tcp_connection):
             return clients.advise_tcp_options(version)
-        if True in self._find_tcp_gaps():
+        if TcpPort.TLS in self._find_tcp_gaps():
             return "Turn off TLS in these clients, or use certificates without DisableExternalTcpTls"
         cure = "use 23.10 with" if server_traits.has(version, clients.TCP_LICENSED) else "set"
         return f"Turn on TLS in these clients, or {cure} DisableExternalTcpTls: true"

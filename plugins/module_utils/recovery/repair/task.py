@@ -122,7 +122,7 @@ class CorruptNode:
             with self._open_exchange(tag) as staged:
                 executor.check_staged(staged, plan, self.host)
 
-    def apply(self, plan: Plan, tag: str, hold_owner: str, *, check: bool) -> list[str]:
+    def apply(self, plan: Plan, *, tag: str, hold_owner: str, check: bool) -> list[str]:
         """Exchange the staged files for those of the stopped node. Return the directories that have the originals."""
         if check:
             return []

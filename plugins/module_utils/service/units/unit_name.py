@@ -22,10 +22,10 @@ def strip_suffix(name: str) -> str:
 
 
 def refuse_wrong(name: str, config: str | None, *, retires: bool = False) -> None:
-    """Raise ServiceError if another unit runs the node with the file ``config``.
+    """Raise ServiceError if the name is wrong: that unit runs no node, and another unit runs the one that is meant.
 
-    If that file is unknown, any node counts, provided that the named unit cannot run one.
-    ``retires``: the task switches the unit off for good, so a unit of this collection may have taken its place.
+    The node that is meant has the file ``config``. Without that file, any node may be meant, but only if the named unit
+    cannot start one. ``retires``: the task switches the unit off for good. ``_may_run_beside`` has the exceptions.
     """
     unit = f"{name}{SUFFIX}"
     units = {pid: procfs.unit(pid) for pid in foreign_services.nodes()}
@@ -37,19 +37,24 @@ def refuse_wrong(name: str, config: str | None, *, retires: bool = False) -> Non
         others = {pid: other for pid, other in others.items() if process_tree.find_config_file(pid) == wanted}
     elif _can_start(unit):
         return
-    template, at, _instance = name.partition("@")
     for pid, other in others.items():
-        if at and other.startswith(f"{template}@"):  # each instance is a node, even if they share a file
-            continue
-        if retires and systemd.find_installed_service(pid):
-            continue
-        # What cron or a login has started is an orphan, which the task stops under its guard.
-        if not foreign_unit.explain_sharing(other, pid):
+        if not _may_run_beside(name, other, pid, retires=retires):
             raise ServiceError(
                 f"the database node runs in {other}, not in {unit}",
                 where="name",
                 hint=f"Nothing was changed. Set name: {other.removesuffix(SUFFIX)}",
             )
+
+
+def _may_run_beside(name: str, other: str, pid: int, *, retires: bool) -> bool:
+    """Tell whether the service ``name`` can be the right one, although the unit ``other`` runs the node ``pid``."""
+    template, at, _instance = name.partition("@")
+    if at and other.startswith(f"{template}@"):
+        return True  # each instance of a template is a node of its own, even if they share a file
+    if retires and systemd.find_installed_service(pid):
+        return True  # a unit of this collection has taken the place of the one that is switched off
+    # A node that cron or a login has started has no unit of its own. The task stops it after the usual checks.
+    return bool(foreign_unit.explain_sharing(other, pid))
 
 
 def _can_start(unit: str) -> bool:
