@@ -92,8 +92,6 @@ import json
 import os
 import typing as t
 
-from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
-
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.payload import compile_once
 
 # All other files of the collection are imported after compile_once.
@@ -177,12 +175,8 @@ def _is_protected(module: DiscreetModule, service: str) -> bool:
 
 def _copy_with_arguments(module: DiscreetModule, work: t.Any, arguments: dict[str, t.Any]) -> DiscreetModule:
     """Return a copy of ``module`` with the validated ``arguments`` of another module, ``work``."""
-    checked = ArgumentSpecValidator(work.ARGUMENTS, **work.RULES).validate(arguments)
-    if checked.error_messages:
-        module.fail_json(msg="; ".join(checked.error_messages))
     part = copy.copy(module)
-    part.params = checked.validated_parameters
-    part.hide(part.secrets())
+    part.replace_arguments(arguments, work.ARGUMENTS, **work.RULES)
     return part
 
 

@@ -10,6 +10,7 @@ import os
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
+from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations, secret
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
@@ -43,6 +44,14 @@ class DiscreetModule(AnsibleModule):
         self.no_log_values.update(found)
         if register_secrets:
             register_secrets(found)
+
+    def replace_arguments(self, arguments: dict[str, t.Any], spec: dict[str, t.Any], **rules: t.Any) -> None:
+        """Validate other arguments than those of the task, and go on with them."""
+        checked = ArgumentSpecValidator(spec, **rules).validate(arguments)
+        if checked.error_messages:
+            self.fail_json(msg="; ".join(checked.error_messages))
+        self.params = checked.validated_parameters
+        self.hide(self.secrets())
 
     def _log_invocation(self) -> None:
         self.hide(self.secrets())

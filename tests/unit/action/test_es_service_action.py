@@ -59,6 +59,10 @@ def sent(tmp_path):
     return run
 
 
+def test_the_ignored_key_seen_is_still_accepted(sent):
+    assert sent({"name": "orders", "seen": {"state": "steady", "seconds": 1}}) == {"name": "orders"}
+
+
 def test_the_authorities_are_read_on_the_controller_and_no_key_is_sent(sent, tmp_path):
     one, two = certificates.authority(), certificates.authority("another one")
     (tmp_path / "files/ca").mkdir(parents=True)

@@ -19,6 +19,8 @@ SAME = {
     "modules es_config: exclusive defaults to True",
     # The module asks the program, and assumes 3.4.0 only if that tells nothing.
     "modules es_service: version defaults to '3.4.0'",
+    # The action accepts and drops it, which test_es_service_action.py shows.
+    *(fact for fact in offered.read_promises() if fact.startswith("modules es_service: cluster. seen")),
     # It needs less.
     "modules es_service: needs kind name",
     "modules es_service: cluster. needs name",
@@ -42,7 +44,7 @@ def test_nothing_that_a_release_offered_is_gone() -> None:
 def test_an_internal_option_of_a_public_module_is_not_offered() -> None:
     today = offered.offered(offered.ROOT)
     assert "modules es_service: state (str)" in today
-    assert [fact for fact in today if fact.startswith("modules es_service: as_node")] == []
+    assert [fact for fact in today if fact.startswith("modules es_service: internal")] == []
 
 
 def test_a_release_adds_only_what_is_new(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
