@@ -20,8 +20,9 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import projections
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.health import Health
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import machines, query, view
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.advice_generated import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.replication import Replication
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import ADVICE, report
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import report
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import space
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     ConfigError,

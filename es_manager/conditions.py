@@ -12,11 +12,12 @@ import resource
 import shutil
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import CHUNK_BYTES, MIB
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.index_directory import require_safe_index
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
@@ -77,8 +78,12 @@ def _explain_lost_data(arguments: t.Sequence[str]) -> str:
     """Say which data the node would be started without, or what else its files say against a start."""
     try:
         config = layers.find_config_file(option_set("database", VERSIONS[-1]), arguments)
-        home = data.noted(config) or "" if config else ""
-        node = data.read_place(arguments, os.environ) if config and data.note_path(config).exists() else None
+        home = history_marker.read_directory(config) or "" if config else ""
+        node = (
+            data.read_place(arguments, os.environ)
+            if config and history_marker.locate_directory_note(config).exists()
+            else None
+        )
         if node and not node.in_memory and locations.is_same(node.index, node.db):
             require_safe_index(node.db, node.index)
         # A look at each chunk of data that are where they were would only delay the start.

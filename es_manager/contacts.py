@@ -13,12 +13,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep, tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, layers, watchdog
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, effective, watchdog
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, server_start
 from es_manager import options
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
 
 _OF_MANAGERS = ("EnableWatchdog", "WatchdogConfig")
 
@@ -43,7 +43,7 @@ class Contacts:
 def read(path: str, timeout_s: float) -> Contacts:
     """Return the server with this file, a manager's nodes, and their seeds; ConfigError if the file is no server's."""
     manager = _load_settings(path, "manager")
-    if any(manager[name].source != layers.DEFAULT for name in _OF_MANAGERS):
+    if any(manager[name].source != effective.DEFAULT for name in _OF_MANAGERS):
         nodes = [_load_settings(server.config or "", "database", server.arguments) for server in listed(manager)]
         managers = [manager] if manager.value("IntHttpPort") else []  # else it is an exporter
     else:

@@ -27,7 +27,7 @@ from es_manager.supervisor import Supervisor
 from es_manager.trust import Trust
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
     from es_manager.process import Node
 
 log = logging.getLogger("es-manager")

@@ -23,7 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import read
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import unmanaged
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.replica_lag import LogEnd, date_replicas
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, server_start

@@ -23,7 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.identi
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
     from es_manager.process import Node
 
 PATH = "/histories"

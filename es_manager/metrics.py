@@ -19,12 +19,12 @@ from itertools import islice
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import membership
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.quorum import quorum
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
     LAST_BACKUP,
     LAST_SCAVENGE,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import continuous_note
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import lost_log
 from es_manager.disks import Disk, Disks
@@ -284,7 +284,7 @@ METRICS = (
     _disk(
         "eventstore_machine_last_sent_timestamp_seconds",
         "Unix time at which eventstore_backup_send last sent a backup. Missing if it never did.",
-        lambda disk: disk.times.get(results.LAST_SENT),
+        lambda disk: disk.times.get(move_aside.LAST_SENT),
     ),
     _own(
         "eventstore_machine_backup_loss_seconds",
@@ -295,7 +295,7 @@ METRICS = (
     _disk(
         "eventstore_machine_last_proof_timestamp_seconds",
         "Unix time at which this host last verified a backup or the repository.",
-        lambda disk: disk.times.get(results.LAST_PROOF),
+        lambda disk: disk.times.get(move_aside.LAST_PROOF),
     ),
     _disk(
         "eventstore_machine_last_drill_timestamp_seconds",

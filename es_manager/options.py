@@ -17,6 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import (
     layers,
     watchdog,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import DEFAULT, Effective
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from es_manager.process import Node
@@ -38,7 +39,7 @@ _LEAST = {
 }
 
 
-def load(arguments: t.Sequence[str], environment: t.Mapping[str, str]) -> layers.Effective:
+def load(arguments: t.Sequence[str], environment: t.Mapping[str, str]) -> Effective:
     """Apply the four layers; ConfigError names the option and the place."""
     table = option_set("manager", VERSION)
     name = layers.find_config_file(table, arguments)
@@ -46,7 +47,7 @@ def load(arguments: t.Sequence[str], environment: t.Mapping[str, str]) -> layers
     return layers.effective(table, file=text, file_name=name or "", environment=environment, arguments=arguments)
 
 
-def check(effective: layers.Effective) -> None:
+def check(effective: Effective) -> None:
     """Raise ConfigError for options with which the manager cannot work."""
     value = effective.value
     for name in ("IntIp", "ExtIp"):
@@ -63,25 +64,25 @@ def check(effective: layers.Effective) -> None:
     lease_clients(effective)
 
 
-def endpoints(effective: layers.Effective) -> tuple[Endpoint, Endpoint]:
+def endpoints(effective: Effective) -> tuple[Endpoint, Endpoint]:
     """The internal and the external address of the manager."""
     value = effective.value
     return Endpoint(value("IntIp"), value("IntHttpPort")), Endpoint(value("ExtIp"), value("ExtHttpPort"))
 
 
-def lease_clients(effective: layers.Effective) -> list[Network]:
+def lease_clients(effective: Effective) -> list[Network]:
     try:
         return [ipaddress.ip_network(text, strict=False) for text in effective.value("LeaseClients")]
     except ValueError as error:
         return _refuse(effective, "LeaseClients", f"is not a list of addresses: {error}", "Write IPs, or networks")
 
 
-def directory(effective: layers.Effective) -> Path:
+def directory(effective: Effective) -> Path:
     """Return the directory in which the manager writes: that of its log, or else that of the watchdog file."""
     return Path(effective.value("Log") or Path(effective.value("WatchdogConfig")).parent)
 
 
-def nodes(effective: layers.Effective, environment: t.Mapping[str, str]) -> tuple[list[Node], list[str]]:
+def nodes(effective: Effective, environment: t.Mapping[str, str]) -> tuple[list[Node], list[str]]:
     """The nodes to keep running, and warnings; ConfigError or WatchdogError for what cannot work."""
     value = effective.value
     if not value("EnableWatchdog"):
@@ -159,7 +160,7 @@ def read(name: str, option: str) -> str:
         ) from None
 
 
-def _refuse(effective: layers.Effective, name: str, problem: str, hint: str) -> t.NoReturn:
+def _refuse(effective: Effective, name: str, problem: str, hint: str) -> t.NoReturn:
     setting = effective[name]
-    where = "" if setting.source == layers.DEFAULT else setting.source
+    where = "" if setting.source == DEFAULT else setting.source
     raise ConfigError(f"{name} ({setting.raw or 'empty'}) {problem}", where=where, hint=hint)

@@ -30,7 +30,7 @@ from lab.node.streams import Streams, to_payload
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import ClusterInfo
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
 
 DNS_RETRY_S = 1.0
 # A node that has just started looks around quickly, then once per GossipIntervalMs.

@@ -21,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.ser
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.server_traits import traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, file_text, layers
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import DEFAULT, Effective, Setting
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from lab.node.failures import AFTERWARDS, CORRUPT, DamagedLog, Terminating, UnexpectedContent
 from lab.node.modern import truncation
@@ -83,7 +84,7 @@ def main() -> int:
         return _exit(FAILED, f"{error.strerror or error}: {error.filename}" if error.filename else str(error))
 
 
-def _effective(options: OptionSet, arguments: list[str]) -> layers.Effective:
+def _effective(options: OptionSet, arguments: list[str]) -> Effective:
     chosen = layers.find_config_file(options, arguments)
     path = Path(chosen) if chosen else DEFAULT_CONFIG
     text = None
@@ -100,16 +101,16 @@ def _usage(options: OptionSet) -> str:
     return "\n".join(["Options:", "Usage: eventstored options", "", *lines, "", STAND_IN])
 
 
-def _dump(effective: layers.Effective) -> str:
+def _dump(effective: Effective) -> str:
     def line(title: str, text: str) -> str:
         return f"{title + ':':<25} {text}"
 
-    def group(name: str, settings: list[layers.Setting]) -> list[str]:
+    def group(name: str, settings: list[Setting]) -> list[str]:
         shown = [f"\t{line(s.option.title, f'{_raw(s)} ({s.source})')}" for s in settings]
         return ["", name, "", *(shown or ["NONE"])]
 
-    modified = [s for s in effective.values() if s.source != layers.DEFAULT]
-    default = [s for s in effective.values() if s.source == layers.DEFAULT]
+    modified = [s for s in effective.values() if s.source != DEFAULT]
+    default = [s for s in effective.values() if s.source == DEFAULT]
     return "\n".join(
         [
             line("ES VERSION", f"{VERSION}.0 (EventStore-Lab)"),
@@ -123,7 +124,7 @@ def _dump(effective: layers.Effective) -> str:
     )
 
 
-def _raw(setting: layers.Setting) -> str:
+def _raw(setting: Setting) -> str:
     """The real one prints CertificatePassword in clear; its stand-in need not."""
     return "********" if setting.option.secret and setting.raw else setting.raw or "<empty>"
 
@@ -138,7 +139,7 @@ def _exit(code: int, reason: str) -> int:
 class LogFile:
     """Lines with the time, on stdout and in ``<Log>/<date>/<ExtIp>-<ExtHttpPort>-cluster-node.log``."""
 
-    def __init__(self, options: layers.Effective) -> None:
+    def __init__(self, options: Effective) -> None:
         now = datetime.now(timezone.utc)
         directory = Path(options.value("Log")) / f"{now:%Y-%m-%d}"
         directory.mkdir(parents=True, exist_ok=True)
@@ -151,7 +152,7 @@ class LogFile:
         print(line, flush=True)
 
 
-async def _run(options: layers.Effective, dump: str) -> int:
+async def _run(options: Effective, dump: str) -> int:
     log = LogFile(options)
     log(STAND_IN)
     log(f"\n{dump}")
@@ -181,9 +182,7 @@ async def _run(options: layers.Effective, dump: str) -> int:
     return _exit(code, reason)
 
 
-async def _open(
-    options: layers.Effective, log: LogFile, holders: list[asyncio.AbstractServer], web: list[HttpServer]
-) -> Node:
+async def _open(options: Effective, log: LogFile, holders: list[asyncio.AbstractServer], web: list[HttpServer]) -> Node:
     """Take all ports, then open the database; a client that is too early waits for the first answer."""
     sides = ("Int", "Ext") if options.value("ClusterSize") > 1 else ("Ext",)
     for side in sides:

@@ -21,8 +21,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.a
     collect_preflight_results,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, lookup, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.lookup import CONTESTED
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.standing import CONTESTED
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import (
     resumption,
     stale_restores,

@@ -25,11 +25,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.var
     SECRETS,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.ansible_internals import is_vaulted
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_line import read_command_line
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.plan_problems import attach_problems
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import addresses
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import HostVars
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt, is_vaulted
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import ignored_variables
 
 # Before 2.19, a template with an undefined variable stays as it is. From 2.19 on, remaining braces are literal.

@@ -108,6 +108,7 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, state_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish, require_yaml
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store, trial_start
@@ -203,13 +204,13 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     except ServiceError:
         if has_data and backups.noted(backup.name, store.FAILED):
             with contextlib.suppress(OSError):  # the backup's failure matters more than a full data disk
-                state_files.write_job_note(Path(db), results.FAILED_PROOF, f"{backup.name}\n", time.time())
+                state_files.write_job_note(Path(db), move_aside.FAILED_PROOF, f"{backup.name}\n", time.time())
         raise
     warnings = [f"The backup has its whole log, but {unread}"] if unread else []
     if has_data:
         try:
-            state_files.write_job_note(Path(db), results.LAST_PROOF, f"{backup.name}\n", time.time())
-            atomic.remove(state_files.locate_notes(db) / results.FAILED_PROOF)
+            state_files.write_job_note(Path(db), move_aside.LAST_PROOF, f"{backup.name}\n", time.time())
+            atomic.remove(state_files.locate_notes(db) / move_aside.FAILED_PROOF)
         except OSError as error:
             warnings.append(store.describe_failed_note(error))
     found |= {"event": ""} if unread else {}

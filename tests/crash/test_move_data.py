@@ -9,7 +9,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import move_data
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
 from tests.crash.disks import Disks, Fault
 from tests.doubles.database import make_fault
 from tests.doubles.node_files import NodeFiles, describe_error
@@ -44,7 +44,7 @@ class Move:
         self._earlier, self._wanted = read_tree(self.new), read_tree(self.old)
 
     def run(self) -> None:
-        was, shall = (data.Place("", str(db), str(db / "index"), False, "Db") for db in (self.old, self.new))
+        was, shall = (Place("", str(db), str(db / "index"), False, "Db") for db in (self.old, self.new))
         mover = move_data.Mover(was, shall)
         mover.check_and_measure()
         mover.copy()

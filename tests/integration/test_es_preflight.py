@@ -25,7 +25,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks i
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from tests.doubles.database import Database
 
 ABSENT = "192.0.2.1"  # TEST-NET-1, on no machine
@@ -756,7 +755,7 @@ def test_while_data_move_their_history_is_that_of_the_former_directory(machine, 
     former.write(5000)
     config = given["nodes"][0]["config"]
     Path(config).parent.mkdir()
-    data.note(config, str(former.path))
+    history_marker.note_directory(config, str(former.path))
     history_marker.record(config, str(former.path), history_marker.make_mark("backup@1", "3.4.0"))
     assert look(given)["nodes"][0]["history"] == "backup@1"
 

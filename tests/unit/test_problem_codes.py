@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import report
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import advice_generated
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import checks
 from scripts import problem_codes
 from scripts.problem_codes import ROOT, TABLE, Report, Table
@@ -57,7 +57,7 @@ def test_the_playbooks_that_the_table_names_exist(table: Table) -> None:
 
 
 def test_the_warnings_of_the_table_are_those_of_the_code(table: Table) -> None:
-    assert table.find_codes("warning") == report.ADVICE
+    assert table.find_codes("warning") == advice_generated.ADVICE
     assert table.find_codes("certificate-warning") == set(checks.ADVICE)
 
 

@@ -35,7 +35,7 @@ from lab.node.version import VERSION
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import ClusterInfo, Member
     from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.client import Answer
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
     from lab.node.membership import Membership
     from lab.node.modern.log import Log
     from lab.node.peers import Connection

@@ -21,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.server import HttpServer
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import file_text, layers
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import DEFAULT, Refused, Setting
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from lab.node import index
 from lab.node.failures import AFTERWARDS, CORRUPT, DamagedLog, Terminating, UnexpectedContent
@@ -33,7 +34,7 @@ from lab.node.scavenge import Scavenges
 from lab.node.version import VERSION
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
 
 TRAITS = server_traits.traits(VERSION)
 STAND_IN = "This is the lab's stand-in for a database node; it is no database."
@@ -127,7 +128,7 @@ def read(arguments: t.Sequence[str], environment: t.Mapping[str, str], home: Pat
 
 def _refuse(error: ConfigError, log: Log) -> int:
     """Say why, where the server says it, and end as it ends."""
-    refused = error if isinstance(error, layers.Refused) else None
+    refused = error if isinstance(error, Refused) else None
     if TRAITS.reader == server_traits.RAGS and (not refused or refused.unknown):
         print(f"Error while parsing options: {error}", file=sys.stderr)
     elif not refused and TRAITS.unreadable_file == server_traits.CRASH:
@@ -186,15 +187,15 @@ def _terminate(reason: str, log: Log) -> int:
 def dump(effective: Effective) -> str:
     """The list of options that a server logs at each start."""
 
-    def group(heading: str, settings: t.Iterable[layers.Setting]) -> list[str]:
+    def group(heading: str, settings: t.Iterable[Setting]) -> list[str]:
         lines = []
         for setting in settings:
             shown = "********" if setting.option.secret else setting.raw
             lines.append(f"         {setting.option.title + ':':<53}{shown} ({setting.source})")
         return [heading, *lines, ""]
 
-    given = [setting for setting in effective.values() if setting.source != layers.DEFAULT]
-    defaults = [setting for setting in effective.values() if setting.source == layers.DEFAULT]
+    given = [setting for setting in effective.values() if setting.source != DEFAULT]
+    defaults = [setting for setting in effective.values() if setting.source == DEFAULT]
     return "\n".join(["", *group("MODIFIED OPTIONS:", given), *group("DEFAULT OPTIONS:", defaults)])
 
 

@@ -344,23 +344,3 @@ def format_option_line(name: str, value: t.Any) -> str:
 
 def _quote(text: str) -> str:
     return "'" + text.replace("'", "''") + "'"
-
-
-__all__ = [
-    "HAS_YAML",
-    "MASK",
-    "Document",
-    "Item",
-    "compose",
-    "find_file_secrets",
-    "format_option_line",
-    "has_secret",
-    "is_blank",
-    "join_raw_list",
-    "load_first_mapping",
-    "load_options",
-    "mask",
-    "read",
-    "read_written",
-    "to_text",
-]

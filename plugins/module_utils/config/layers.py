@@ -14,12 +14,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common import s
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, keyed, renamed_options, start
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import (
-    DEFAULT,
     Effective,
     Given,
     Layers,
     Refused,
-    Setting,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import OptionSet
 
@@ -229,20 +227,3 @@ def _split_arguments(options: OptionSet, arguments: t.Sequence[str]) -> t.Iterat
             yield name, "true"
         else:
             yield name, words.pop(0) if words else ""
-
-
-__all__ = [
-    "COMMAND_LINE",
-    "CONFIG_FILE",
-    "DEFAULT",
-    "ENVIRONMENT",
-    "FILES",
-    "Effective",
-    "Refused",
-    "Setting",
-    "effective",
-    "examine",
-    "find_config_file",
-    "find_referenced_variable",
-    "read",
-]

@@ -8,18 +8,19 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import is_any
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, checks, layers
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, checks
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import DEFAULT, Effective
 
 
-def describe_suspicious_values(effective: layers.Effective) -> list[str]:
+def describe_suspicious_values(effective: Effective) -> list[str]:
     """Return one sentence for each suspicious value, with its option and its source."""
     return [f"{name} ({effective[name].source}): {why}" if name else why for name, why in _find_doubts(effective)]
 
 
-def _find_doubts(effective: layers.Effective) -> t.Iterator[tuple[str, str]]:
+def _find_doubts(effective: Effective) -> t.Iterator[tuple[str, str]]:
     """Yield the name of an option ("" for none in particular), and what is suspicious about it."""
     value, version = effective.value, effective.options.version
-    given = {name: setting.option for name, setting in effective.items() if setting.source != layers.DEFAULT}
+    given = {name: setting.option for name, setting in effective.items() if setting.source != DEFAULT}
     yield from ((name, doubt) for name, option in given.items() if (doubt := effective.options.doubt(option)))
     if server_traits.is_known(version) is None:
         yield "", f"nothing is known of the options of {version}, so those of {server_traits.RELEASES[-1]} are assumed"
@@ -40,7 +41,7 @@ def _find_doubts(effective: layers.Effective) -> t.Iterator[tuple[str, str]]:
                 yield name, f"a manager advertises {addresses.ANY_IP}, which other servers cannot reach"
 
 
-def _find_network_doubts(effective: layers.Effective) -> t.Iterator[tuple[str, str]]:
+def _find_network_doubts(effective: Effective) -> t.Iterator[tuple[str, str]]:
     if effective.value("DiscoverViaDns") and effective.value("GossipSeed") and effective.value("ClusterSize") != 1:
         yield "GossipSeed", "is ignored while DiscoverViaDns is true; set DiscoverViaDns: false, or remove the seeds"
     for clash in addresses.find_clashes(effective.by_name):
@@ -48,7 +49,7 @@ def _find_network_doubts(effective: layers.Effective) -> t.Iterator[tuple[str, s
             yield "", clash.describe("the options")
 
 
-def _find_http_doubts(effective: layers.Effective, is_alone: bool) -> t.Iterator[tuple[str, str]]:
+def _find_http_doubts(effective: Effective, is_alone: bool) -> t.Iterator[tuple[str, str]]:
     if not (effective.value("AddInterfacePrefixes") or is_alone):
         for side in addresses.SIDES:
             if is_any(addresses.find_advertised_address(effective.by_name, f"{side}HttpPort").host):

@@ -141,6 +141,3 @@ _KEYED: dict[str, t.Callable[[Option, str], Value]] = {
 def plain(value: Value) -> bool | int | float | str | list[str] | dict[str, t.Any] | None:
     """Convert ``value`` to the types of JSON."""
     return [str(item) for item in value] if isinstance(value, tuple) else value
-
-
-__all__ = ["LIMITS", "Value", "parse", "plain"]

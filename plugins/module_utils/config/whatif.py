@@ -15,10 +15,15 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, FormatError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import MASK
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import values
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.document import MASK
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import DEFAULT, Effective, Setting
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import Option, OptionSet, option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import DEFAULT, Effective, Setting
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import (
+    Option,
+    OptionSet,
+    Value,
+    option_set,
+)
 
 HEADING = "MODIFIED OPTIONS:"
 
@@ -75,7 +80,7 @@ def read(text: str) -> Effective | None:
 
 
 def _read_setting(options: OptionSet, option: Option, raw: str, source: str) -> Setting:
-    value = t.cast("values.Value", option.default)
+    value = t.cast("Value", option.default)
     if source != DEFAULT or (option.path and raw):  # that of a path depends on which directories there are
         try:
             value = values.parse(option, raw, options.traits)

@@ -17,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.document
     read_written,
     to_text,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import OptionSet
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import OptionSet, Value
 
 
 def render(options: OptionSet, wanted: t.Mapping[str, object], *, header: str = "") -> str:
@@ -25,7 +25,7 @@ def render(options: OptionSet, wanted: t.Mapping[str, object], *, header: str = 
     return to_text(checks.check(options, wanted).values, header=header)
 
 
-def edit(text: str, checked: t.Mapping[str, values.Value], *, options: OptionSet, where: str) -> str:
+def edit(text: str, checked: t.Mapping[str, Value], *, options: OptionSet, where: str) -> str:
     """Set the options ``checked`` in ``text``, in place or after the last option; all other lines stay as they are.
 
     A line whose value already reads as wanted is left alone; a byte order mark goes. ConfigError where lines cannot be
@@ -39,7 +39,7 @@ def edit(text: str, checked: t.Mapping[str, values.Value], *, options: OptionSet
     return text
 
 
-def _edit_options(text: str, checked: t.Mapping[str, values.Value], options: OptionSet, where: str) -> str:
+def _edit_options(text: str, checked: t.Mapping[str, Value], options: OptionSet, where: str) -> str:
     document = read_written(text, where=where, keyed=options.keyed)
     lines = text.splitlines(keepends=True)
     newline = "\r\n" if "\r\n" in text else "\n"
@@ -58,7 +58,7 @@ def _edit_options(text: str, checked: t.Mapping[str, values.Value], options: Opt
     return edited
 
 
-def _verify_edit(document: Document, edited: str, checked: t.Mapping[str, values.Value], options: OptionSet) -> None:
+def _verify_edit(document: Document, edited: str, checked: t.Mapping[str, Value], options: OptionSet) -> None:
     kept = [(item.key, item.raw) for item in document.items if _normalize_name(options, item.key) not in checked]
     try:
         reread = read(edited, where=document.where, keyed=options.keyed)
@@ -83,7 +83,7 @@ def _normalize_name(options: OptionSet, key: str) -> str:
     return option.name if option else key
 
 
-def _reads_as(options: OptionSet, name: str, item: Item, value: values.Value) -> bool:
+def _reads_as(options: OptionSet, name: str, item: Item, value: Value) -> bool:
     option = options.find(name)
     if option is None:
         return item.raw == value

@@ -70,17 +70,3 @@ def read_all(db: Path) -> Checkpoints:
         else:
             found.positions[name] = position
     return found
-
-
-__all__ = [
-    "CHASER",
-    "CHECKPOINT_BYTES",
-    "EPOCH",
-    "TRUNCATE",
-    "WRITER",
-    "Checkpoints",
-    "encode",
-    "parse",
-    "read_all",
-    "read_checkpoint",
-]

@@ -8,7 +8,7 @@ import os
 import zlib
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import CHUNK
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import CHUNK
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding, Kind
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.verifying_read import (

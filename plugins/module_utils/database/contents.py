@@ -19,12 +19,14 @@ import os
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, blame_file
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
     checkpoints,
     chunk_files,
     data_directory,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import CHASER, EPOCH, TRUNCATE
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
     DataDirectory,
@@ -52,7 +54,7 @@ def open_without_links(path: Path) -> t.Iterator[io.FileIO]:
 
 def order_checkpoints(names: t.Iterable[str]) -> list[str]:
     """Select the checkpoint files, in the order for copying them: chaser.chk must not be ahead of writer.chk."""
-    order = {data_directory.CHASER: 0, data_directory.WRITER: 2}
+    order = {CHASER: 0, data_files.WRITER: 2}
     checkpoints = [name for name in names if name.endswith(".chk") and data_directory.LOG_FILE.fullmatch(name)]
     return sorted(checkpoints, key=lambda name: (order.get(name, 1), name))
 
@@ -60,7 +62,7 @@ def order_checkpoints(names: t.Iterable[str]) -> list[str]:
 def read_positions(db: Path) -> dict[str, int]:
     """Read the checkpoints that exist, by file name; FormatError if one has the wrong length."""
     by_file = {}
-    for name in (data_directory.CHASER, data_directory.EPOCH, data_directory.TRUNCATE, data_directory.WRITER):
+    for name in (CHASER, EPOCH, TRUNCATE, data_files.WRITER):
         # Old servers lack some of them, and require_positions refuses a log without writer.chk.
         with contextlib.suppress(FileNotFoundError), blame_file(db / name):
             content = (db / name).read_bytes()
@@ -73,23 +75,20 @@ def read_positions(db: Path) -> dict[str, int]:
 
 def require_positions(found: t.Mapping[str, int]) -> None:
     """Raise FormatError for positions with which a node does not start, or starts and truncates its log."""
-    writer = found.get(data_directory.WRITER, 0)
+    writer = found.get(data_files.WRITER, 0)
     if writer <= 0:
         raise FormatError("the database is empty")
-    for name in (data_directory.CHASER, data_directory.EPOCH):
+    for name in (CHASER, EPOCH):
         if found.get(name, 0) > writer:
-            raise FormatError(f"{name} is at {found[name]}, after {data_directory.WRITER} at {writer}")
-    if found.get(data_directory.TRUNCATE, -1) != -1:
-        raise FormatError(f"the node is about to truncate its log at {found[data_directory.TRUNCATE]}")
+            raise FormatError(f"{name} is at {found[name]}, after {data_files.WRITER} at {writer}")
+    if found.get(TRUNCATE, -1) != -1:
+        raise FormatError(f"the node is about to truncate its log at {found[TRUNCATE]}")
 
 
 def was_truncated(before: t.Mapping[str, int], after: t.Mapping[str, int]) -> bool:
     """Tell whether a node has truncated its log between two reads, and perhaps written other events there."""
-    writer = before[data_directory.WRITER]
-    return (
-        after[data_directory.WRITER] < writer
-        or before.get(data_directory.EPOCH) != after.get(data_directory.EPOCH, -1) < writer
-    )
+    writer = before[data_files.WRITER]
+    return after[data_files.WRITER] < writer or before.get(EPOCH) != after.get(EPOCH, -1) < writer
 
 
 def read_index_tables(index: Path) -> list[str]:
@@ -134,11 +133,11 @@ def has_checksum(path: Path, descriptor: int) -> bool:
     """
     if path.name == data_directory.INDEX_MAP or find_table_names(path.name) == [path.name]:
         return True
-    if not data_directory.CHUNK.fullmatch(path.name):
+    if not chunk_files.CHUNK.fullmatch(path.name):
         return False
     header = chunk_files.parse_header(os.pread(descriptor, HEADER_BYTES, 0))
     with contextlib.suppress(OSError):  # without writer.chk, as in a staging directory, the footer decides
-        writer = checkpoints.parse(path.with_name(data_directory.WRITER).read_bytes()) or 0
+        writer = checkpoints.parse(path.with_name(data_files.WRITER).read_bytes()) or 0
         if writer > header.end:  # a chunk before the active one is complete, even if it has lost its footer
             return True
         if (
@@ -151,20 +150,3 @@ def has_checksum(path: Path, descriptor: int) -> bool:
 def find_first_chunk(names: t.Iterable[str]) -> int:
     """Return the lowest chunk number among file names, which is above 0 if older chunks are archived."""
     return min(chunk_files.select_newest(names), default=0)
-
-
-__all__ = [
-    "BadChunk",
-    "MissingChunk",
-    "count_bytes_to_copy",
-    "find_first_chunk",
-    "find_table_names",
-    "has_checksum",
-    "list_chunks",
-    "open_without_links",
-    "order_checkpoints",
-    "read_index_tables",
-    "read_positions",
-    "require_positions",
-    "was_truncated",
-]

@@ -27,7 +27,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import checkpoints, chunk_files, identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import (
-    CHASER,
     EPOCH,
     TRUNCATE,
     Checkpoints,
@@ -360,44 +359,3 @@ def _measure_disk_usage(directory: str, names: t.Iterable[str]) -> int:
         with contextlib.suppress(OSError):  # a node that runs has replaced it, or it is damaged; the size is only shown
             size += path.stat().st_blocks * 512 if path.is_file() else 0  # the last chunk is sparse
     return size
-
-
-__all__ = [
-    "ASIDE",
-    "CHASER",
-    "CHUNK",
-    "COPY",
-    "EPOCH",
-    "EPOCH_LEAD",
-    "FORMER",
-    "INDEX_DIRECTORIES",
-    "INDEX_DIRECTORY",
-    "INDEX_FILE",
-    "INDEX_MAP",
-    "JOURNAL",
-    "LAST_BACKUP",
-    "LAST_SCAVENGE",
-    "LAST_VERIFICATION",
-    "LOG_DIRECTORY",
-    "LOG_FILE",
-    "MARK",
-    "NOTES",
-    "OLD_INDEX",
-    "OUR_FILE",
-    "PROPOSAL",
-    "SCAVENGED_CHUNKS",
-    "TRUNCATE",
-    "VERIFIED_FILES",
-    "WRITER",
-    "ChunkCache",
-    "Data",
-    "DataDirectory",
-    "Gaps",
-    "find",
-    "find_log_end",
-    "find_table_names",
-    "is_database",
-    "is_known_directory",
-    "is_known_file",
-    "is_opaque_directory",
-]

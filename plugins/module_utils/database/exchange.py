@@ -16,6 +16,7 @@ import os
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     FormatError,
     ServiceError,
@@ -34,7 +35,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_d
     ASIDE,
     COPY,
     JOURNAL,
-    WRITER,
     DataDirectory,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL, NODE_MODE, Disk

@@ -21,6 +21,7 @@ import stat
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import DistributionError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
@@ -234,7 +235,7 @@ class _Walk:
     def run(self, descriptor: int, prefix: str) -> None:
         """List, or delete, the entries of an open directory, writer.chk first. ``prefix``: its relative path."""
         # Without writer.chk no node starts with what an interruption leaves.
-        for name in sorted(os.listdir(descriptor), key=lambda name: (name != data_directory.WRITER, name)):
+        for name in sorted(os.listdir(descriptor), key=lambda name: (name != data_files.WRITER, name)):
             with contextlib.suppress(FileNotFoundError):  # a node that runs has replaced it
                 if stat.S_ISDIR(os.stat(name, dir_fd=descriptor, follow_symlinks=False).st_mode):
                     self._visit_subdirectory(descriptor, name, prefix)
@@ -244,7 +245,7 @@ class _Walk:
                     self._found.known.append(prefix + name)
                     if self._removes:
                         os.unlink(name, dir_fd=descriptor)
-                    if self._removes and name == data_directory.WRITER:
+                    if self._removes and name == data_files.WRITER:
                         atomic.sync_descriptor(descriptor)
 
     def _visit_subdirectory(self, descriptor: int, name: str, prefix: str) -> None:

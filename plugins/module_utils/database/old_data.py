@@ -9,12 +9,12 @@ import os
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
     ASIDE,
     COPY,
-    WRITER,
     DataDirectory,
 )
 

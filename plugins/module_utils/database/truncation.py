@@ -14,9 +14,10 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import (
     CHECKPOINT_BYTES,
+    TRUNCATE,
     read_checkpoint,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import CHUNK, TRUNCATE
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import CHUNK
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding, Kind
 
 INCOMPLETE = Finding(TRUNCATE, Kind.EMPTY_TRUNCATE).text

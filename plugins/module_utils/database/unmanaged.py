@@ -11,6 +11,7 @@ import os
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files, data_directory
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
@@ -63,7 +64,7 @@ class Writer(t.NamedTuple):
 
 def find_writer(db: Path | str) -> Writer | None:
     """Return the process that runs the node, also in a container; None if there is none, or it cannot be seen."""
-    checkpoint = os.path.join(os.path.realpath(db), data_directory.WRITER)
+    checkpoint = os.path.join(os.path.realpath(db), data_files.WRITER)
     for pid, files in sorted(procfs.find_writers(str(db), procfs.all_pids()).items()):
         if checkpoint in files and (started := procfs.start_time(pid)) is not None:
             return Writer(pid, started)

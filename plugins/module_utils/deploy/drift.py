@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import s
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence import record
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective, Setting
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective, Setting
 
 # Of the class of change of an option, see config.options.CHANGES.
 _SITE = Playbook("site")

@@ -15,6 +15,7 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     FormatError,
     Playbook,
@@ -28,12 +29,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     backup_manifest,
     contents,
     data_directory,
+    disk,
     gate,
     history_marker,
     identity,
     index_directory,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import FORMER, WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import FORMER
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import Corrupt
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.index import list_directories_of_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
@@ -45,6 +48,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.files impo
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import planned
 
 if t.TYPE_CHECKING:
@@ -95,14 +99,14 @@ class Mover:
     ``others``: the planned directories that its index must be kept apart from, with their purposes.
     """
 
-    def __init__(self, was: data.Place, shall: data.Place, others: t.Mapping[str, str] | None = None) -> None:
+    def __init__(self, was: Place, shall: Place, others: t.Mapping[str, str] | None = None) -> None:
         """Prepare to move a node's log and index from the directories ``was`` to the directories ``shall``."""
         self._was, self._shall, self._others = was, shall, others
         moved_directories = [
             MovedDirectory(Path(was.db), Path(shall.db)),
             MovedDirectory(Path(was.index), Path(shall.index), is_index=True),
         ]
-        is_there = not was.in_memory and not shall.in_memory and data.find(was.db) is not None
+        is_there = not was.in_memory and not shall.in_memory and data_directory.find(was.db) is not None
         self.moved_directories = [moved for moved in moved_directories if is_there and moved.old != moved.new]
         self._copied = [moved for moved in self.moved_directories if not moved.is_renamed]
         self._final: set[str] = set()
@@ -187,7 +191,7 @@ class Mover:
             if not moved.is_index and locations.is_same(moved.new, self._was.index):
                 problem = "it is the node's Index now, in which a start would delete the copied log"
                 raise ServiceError(problem, where=str(moved.new), hint="Nothing was moved. Plan a subdirectory of it")
-            there = data.find(str(moved.new))
+            there = data_directory.find(str(moved.new))
             if (moved.new.parent / backup_manifest.MANIFEST).exists():
                 raise ServiceError("it is a part of a backup", where=str(moved.new), hint=hint)
             if there and not self._is_copy_of_this_node(moved, there):
@@ -201,12 +205,12 @@ class Mover:
                 raise ServiceError(problem, where=str(moved.new), hint=hint)
             gate.require_unused(moved.new, moved.list_files(moved.new))
 
-    def _is_copy_of_this_node(self, moved: MovedDirectory, there: data.Data) -> bool:
+    def _is_copy_of_this_node(self, moved: MovedDirectory, there: data_directory.Data) -> bool:
         """Tell whether a database is an unfinished copy of the node's, or what it has left in an earlier move.
 
         True permits the move to overwrite that database.
         """
-        here = t.cast("data.Data", data.find(str(moved.old)))
+        here = t.cast("data_directory.Data", data_directory.find(str(moved.old)))
         if there.writer > here.writer or identity.are_different(here.identity, there.identity):
             return False
         own, other = history_marker.read_mark(str(moved.old)), history_marker.read_mark(str(moved.new))
@@ -219,7 +223,9 @@ class Mover:
         """Tell whether the index in a new directory belongs to a copy of this node, which permits overwriting it."""
         log = self._copied[0]
         if not log.is_index and locations.is_same(moved.new, log.new / "index"):
-            return bool(data.find(str(log.new))) or self._was_made_by_this_move(log)  # and that was found to be a copy
+            return bool(data_directory.find(str(log.new))) or self._was_made_by_this_move(
+                log
+            )  # and that was found to be a copy
         return self._was_made_by_this_move(moved)
 
     def _was_made_by_this_move(self, moved: MovedDirectory) -> bool:
@@ -262,7 +268,7 @@ class Mover:
         with contextlib.suppress(FileNotFoundError):  # a node that runs has replaced it
             # The node ignores the other chunks and tables, which are leftovers of an interrupted merge or scavenge.
             is_checked = name in self._final or name == data_directory.INDEX_MAP
-            node_copy.copy_file(moved.old / name, part, size, is_checked=is_checked, reserves=name in self._used)
+            disk.copy_file(moved.old / name, part, size, is_checked=is_checked, reserves=name in self._used)
             gate.move(part, target)
 
     def _find_missing(self, moved: MovedDirectory) -> dict[str, os.stat_result]:
@@ -283,11 +289,11 @@ class Mover:
         Those files are the full chunks, and the tables of the index with their filters.
         """
         db, index = Path(self._was.db), Path(self._was.index)
-        with node_copy.detect_damage(index):
+        with disk.detect_damage(index):
             names = contents.read_index_tables(index)
         self._final = {*names, *(f"{name}.bloomfilter" for name in names)}
         # A scavenge can replace them at this moment.
-        with contextlib.suppress(FormatError, FileNotFoundError, KeyError), node_copy.detect_damage(db):
+        with contextlib.suppress(FormatError, FileNotFoundError, KeyError), disk.detect_damage(db):
             writer = contents.read_positions(db)[WRITER]
             chunks = contents.list_chunks(db, writer, skips_gaps=True)
             log = [node_copy.plan_chunk_copy(chunk, writer) for chunk in chunks]
@@ -302,9 +308,9 @@ def _measure_allocated(status: os.stat_result) -> int:
 
 def _has_same_ends(source: Path, copy: Path) -> bool:
     """Tell whether a copy has the first and last bytes of its source, which hold a chunk's ID and checksum."""
-    with node_copy.detect_damage(source):
+    with disk.detect_damage(source):
         ends = node_copy.read_ends(source)
-    with contextlib.suppress(node_copy.Corrupt), node_copy.detect_damage(copy):  # it is copied again
+    with contextlib.suppress(Corrupt), disk.detect_damage(copy):  # it is copied again
         return ends == node_copy.read_ends(copy)
     return False
 
@@ -313,8 +319,8 @@ def _update_changed_blocks(source: Path, target: Path) -> None:
     """Make a copy equal to its source by writing only the blocks that differ."""
     if not target.is_file() or target.is_symlink() or target.stat().st_nlink > 1:  # never write through a link
         gate.remove_file(target)
-        node_copy.copy_file(source, target, 0, is_checked=False)
-    with node_copy.detect_damage(source), contents.open_without_links(source) as reader:
+        disk.copy_file(source, target, 0, is_checked=False)
+    with disk.detect_damage(source), contents.open_without_links(source) as reader:
         at = 0
         with open(os.open(target, os.O_RDWR | os.O_NOFOLLOW), "r+b") as copy:
             while block := os.pread(reader.fileno(), _BLOCK_BYTES, at):
@@ -366,6 +372,3 @@ def require_same(files: t.Sequence[t.Mapping[str, t.Any]], version: str) -> None
 def _parse_options(text: str, path: Path, *, keyed: bool) -> dict[str, t.Any]:
     """Map each option in the text of a configuration file to its value as written."""
     return {item.key: item.raw for item in document.read(text, where=str(path), keyed=keyed).items}
-
-
-__all__ = ["FORMER", "Mover", "plan_move", "require_same"]

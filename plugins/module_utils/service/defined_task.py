@@ -46,7 +46,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.states 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import unit_name, unit_start
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.upgrade import Upgrade
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Output, ServiceOptions
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.server_start import Start

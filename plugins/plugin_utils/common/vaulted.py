@@ -18,6 +18,3 @@ def decrypt(value: t.Any) -> t.Any:
     if isinstance(value, list):
         return [decrypt(item) for item in value]
     return value
-
-
-__all__ = ["decrypt", "is_vaulted"]

@@ -272,20 +272,3 @@ def _make_general_name(name: str) -> x509.GeneralName:
         return x509.IPAddress(ipaddress.ip_address(name))
     except ValueError:
         return x509.DNSName(name)
-
-
-__all__ = [
-    "ENDINGS",
-    "Given",
-    "Pair",
-    "certificates",
-    "cluster",
-    "common_name",
-    "create_authority",
-    "format_pem",
-    "limits_names",
-    "load_private_key",
-    "parse_certificate",
-    "require_cryptography",
-    "sign",
-]

@@ -18,6 +18,7 @@ from ansible.errors import AnsibleError
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import checks, sets
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import flatten_name
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import PREFIX, VARIABLES
@@ -87,7 +88,7 @@ class SharedAuthority:
         folder = certificate_folder.locate_folder(cluster.source, self._find_needle)
         roots = {}
         for path in map(str, sorted(Path(folder, sets.FOLDER).glob("*"))):
-            if path.endswith(certificates.ENDINGS) and (content := self._read_certificates(path)):
+            if path.endswith(tls.ENDINGS) and (content := self._read_certificates(path)):
                 roots[path] = content
         reserved = cluster.get_option("CertificateReservedNodeCommonName")
         bundle = self._read_certificates(os.path.join(folder, cluster.host, sets.BUNDLE))

@@ -10,7 +10,7 @@ import typing as t
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import ADVICE
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.advice_generated import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import GossipFacts, get_gossip
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import waits

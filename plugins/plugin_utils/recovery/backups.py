@@ -21,12 +21,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, UNIX_EPOCH
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import overview
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.lookup import CONTESTED
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import ListedBackup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting.drill import describe_estimate
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import health, units
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import STORAGE
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.standing import CONTESTED, NEEDED
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.standing import NEEDED
 
 # Machine -> the result of es_backup_info there.
 Found = t.Mapping[str, t.Mapping[str, t.Any]]

@@ -11,8 +11,9 @@ import re
 import typing as t
 from datetime import datetime, timedelta, timezone
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.advice_generated import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import ALLOWED_SKEW_S
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import ADVICE, list_behind
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import list_behind
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_quorum import QUORUM_UNKNOWN
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import (
     Watched,
@@ -237,7 +238,7 @@ def _describe_follower(name: str, node: MemberFacts, largest: int, *, is_behind:
         "name": name,
         "state": overview.describe_server_state(node),
         "tone": overview.rate_server(node),
-        "lag": "" if lag is None else f"{overview.format_byte_size(lag)} behind" if lag else "no lag",
+        "lag": "" if lag is None else f"{space.format_byte_size(lag)} behind" if lag else "no lag",
         "lag_tone": DOUBTFUL if lag and is_late else GOOD,
         "bar": round(BAR * (lag or 0) / largest),
     }
@@ -271,7 +272,7 @@ def _describe_free_space(free: int | None) -> Cell:
     if free is None:
         return _EMPTY
     tight = space.check_free_space(free, "")
-    return overview.format_byte_size(free), PLAIN if not tight else BAD if tight.code == space.FULL else DOUBTFUL
+    return space.format_byte_size(free), PLAIN if not tight else BAD if tight.code == space.FULL else DOUBTFUL
 
 
 def _describe_expiry(certificate: CertificateFacts | None, asked: datetime) -> Cell:

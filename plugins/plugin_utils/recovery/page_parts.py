@@ -11,7 +11,7 @@ from pathlib import Path
 
 import jinja2
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import ADVICE
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.advice_generated import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     Again,
     ProblemFacts,

@@ -24,11 +24,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk i
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import REPOSITORY
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import costs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.blueprint import Blueprint
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.run import (
     CONTROLLER,
-    REPOSITORY,
     RestoreRun,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_files import CORRUPT

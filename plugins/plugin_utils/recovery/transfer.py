@@ -29,7 +29,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.meter import Meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, disk, move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, retention, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import file_checks
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.pieces import NO_CRC, Piece
@@ -149,7 +149,7 @@ class End:
         """
         manifest = source.read_manifest(directory)
         backup = backup_manifest.read(manifest)
-        node_dirs = {node_copy.DB: data, node_copy.INDEX: index or f"{data}/index"}
+        node_dirs = {move_aside.DB: data, move_aside.INDEX: index or f"{data}/index"}
         # Machines can have one directory in common.
         copy = _BackupTransfer(
             source, directory, backup, self, f"{path}/{store.UNFINISHED}{self.name}", node_dirs, subject=self.name
@@ -262,12 +262,12 @@ def fetch(source: Source, directory: str, path: str, keep: int, subject: str) ->
     new = backup_manifest.read(source.read_manifest(directory))
     backups = store.Store(path, new.cluster)
     backups.create()
-    with node_copy.lock_directory(backups.path, "another backup is being fetched"):
+    with disk.lock_directory(backups.path, "another backup is being fetched"):
         new.path = backups.path / f"{store.UNFINISHED}fetch"  # whichever backup comes next can use what it has
         new.path.mkdir(0o700, exist_ok=True)
         with store.keep_in_use(new.path):
             backups.clear()
-            node_dirs = {node_copy.DB: "", node_copy.INDEX: ""}
+            node_dirs = {move_aside.DB: "", move_aside.INDEX: ""}
             copy = _BackupTransfer(source, directory, new, Controller(), str(new.path), node_dirs, subject=subject)
             last = backups.last_of(new.node)
             # Reading all of the last backup each night would take longer than fetching what is new.

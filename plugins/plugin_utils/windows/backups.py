@@ -9,10 +9,12 @@ import ntpath
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import is_within, normalize_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, gate, move_aside
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import LAST_BACKUP, WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import LAST_BACKUP
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import acl, answers, script
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows.data_script import Copy
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import (
@@ -22,7 +24,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
     node_copy,
     store,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.node_copy import DB, INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import FILE, WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import transfer

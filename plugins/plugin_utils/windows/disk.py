@@ -7,7 +7,8 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import WRITER, is_known_file
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import is_known_file
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import File, Keep, Space, Wanted
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows.data_script import Copy
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import LOG, Mirror, open_mirror

@@ -19,15 +19,21 @@ import tempfile
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     EventStoreError,
     HostError,
     ServiceError,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import contents, data_directory, gate
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+    contents,
+    data_directory,
+    disk,
+    gate,
+    move_aside,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import answers, data_script, script
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows.data_script import Copy, Entry
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import FILE, WindowsHost
 
 # The files of a node's log whose ends are read.
@@ -35,7 +41,7 @@ LOG = ("chunk-??????.??????", "*.chk", data_directory.MARK, f"{data_directory.NO
 # winerror.h: the file, or the directory, was not found; a sharing or lock violation.
 _MISSING, _OPEN = (2, 3), (32, 33)
 # One script copies about so much, so that locks and claims are renewed in between.
-BATCH_BYTES = 256 * node_copy.MIB
+BATCH_BYTES = 256 * disk.MIB
 _BATCH_FILES = 8  # as many as fit into a script, with the longest names
 _LONGEST_NAME_BYTES = 255  # on the controller
 
@@ -198,7 +204,7 @@ class Mirror:
 
     def has_database(self, directory: str) -> bool:
         """Tell whether a directory of the host, by its own path, has a database."""
-        return self.host.kind_of(ntpath.join(directory, data_directory.WRITER)) == FILE
+        return self.host.kind_of(ntpath.join(directory, data_files.WRITER)) == FILE
 
     def get_drive(self, path: Path) -> str:
         return self.locate(path)[0].lower()
@@ -270,19 +276,19 @@ class Mirror:
         with contextlib.ExitStack() as stack:
             if used < source.stat().st_size:  # the rest of the last chunk is empty
                 whole, source = source, Path(stack.enter_context(tempfile.TemporaryDirectory()), source.name)
-                node_copy.copy_file(whole, source, used)
+                disk.copy_file(whole, source, used)
                 source.chmod(0o600)
                 os.truncate(source, used)
             self.host.send(str(source), self.locate(target))
 
-    def copy(self, source: Path, target: Path, copies: t.Sequence[Copy]) -> list[store.File]:
+    def copy(self, source: Path, target: Path, copies: t.Sequence[Copy]) -> list[disk.File]:
         """Copy files in their order, and return what each new one has. FileNotFoundError if one is missing."""
         old, new = self.locate(source), self.locate(target)
-        files: list[store.File] = []
+        files: list[disk.File] = []
         for batch in _split_copies(copies):
             self._keep()
             said = self.host.say(data_script.copy_files(old, new, batch), where=old)
-            files += [store.File(*row) for row in data_script.parse_copied(self._require(said, "COPIED", old))]
+            files += [disk.File(*row) for row in data_script.parse_copied(self._require(said, "COPIED", old))]
         if len(files) != len(copies):
             raise HostError(f"expected {len(copies)} copied files, got {len(files)}", where=new)
         return files
@@ -328,7 +334,7 @@ class Mirror:
     def _remove_tree(self, directory: Path) -> None:
         entries = self.look(directory)
         # Without writer.chk, what an interruption leaves is no database.
-        names = sorted((entry.name for entry in entries if not entry.is_directory), key=data_directory.WRITER.__ne__)
+        names = sorted((entry.name for entry in entries if not entry.is_directory), key=data_files.WRITER.__ne__)
         self._remove_files(directory, names)
         for entry in entries:
             if entry.is_directory and not entry.is_link:
@@ -338,11 +344,11 @@ class Mirror:
     def remove_backup(self, directory: Path) -> bool:
         """Remove the files of a backup; return whether the directory stays, as it has others."""
         self.look(directory)
-        for folder in (directory / node_copy.DB, directory / node_copy.INDEX, directory):
+        for folder in (directory / move_aside.DB, directory / move_aside.INDEX, directory):
             if folder not in self._links:
                 names = [entry.name for entry in self.look(folder) if not entry.is_directory]
                 self._remove_files(
-                    folder, sorted(filter(data_directory.is_known_file, names), key=data_directory.WRITER.__ne__)
+                    folder, sorted(filter(data_directory.is_known_file, names), key=data_files.WRITER.__ne__)
                 )
                 self._remove_if_empty(folder)
         return directory.exists()

@@ -16,6 +16,7 @@ import typing as t
 from dataclasses import replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     GossipError,
     HostError,
@@ -23,7 +24,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import (
     acl,
     command,

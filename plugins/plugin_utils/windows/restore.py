@@ -26,8 +26,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import MARK, is_known_file
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import node_restore
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import make_place
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.backups import WindowsStore, mount_data
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.disk import WindowsDisk
@@ -73,7 +73,7 @@ class WindowsNode:
 
     def require_own(self) -> None:
         mirror, config, text = self._mirror, self._given["config"], self._text
-        place = data.make_place(parse_options("database", VERSIONS[-1], text, config), config) if text else None
+        place = make_place(parse_options("database", VERSIONS[-1], text, config), config) if text else None
         in_use = ownership.Directories(place.db, place.index) if place else None
         planned = ownership.Directories(mirror.locate(self._db), mirror.locate(self._index))
         ownership.require_own(planned, in_use, None, WindowsPaths(mirror), node_restore.REFUSED)

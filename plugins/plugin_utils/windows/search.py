@@ -17,6 +17,7 @@ import typing as t
 from dataclasses import dataclass, replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint, is_any
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     EventStoreError,
@@ -28,8 +29,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths im
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import split_secrets
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers, watchdog
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import DEFAULT, Effective
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import OptionSet, option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.find_servers import (
     ANSWER_S,
     PATH_OPTIONS,
@@ -97,14 +98,14 @@ class Node:
     """A running node with its options. ``file``: empty if it has none. ``version``: empty until it has answered."""
 
     start: Start
-    effective: layers.Effective
+    effective: Effective
     file: str
     version: str = ""
 
     @property
     def given(self) -> Facts:
         """The options that are no defaults."""
-        sources = {setting.source for setting in self.effective.values()} - {layers.DEFAULT}
+        sources = {setting.source for setting in self.effective.values()} - {DEFAULT}
         return select_options(self.effective, sources)
 
     @property
@@ -379,7 +380,7 @@ class Machine:
             "doubts": doubts,
         }
 
-    def _list_machine_variables(self, *servers: layers.Effective) -> list[str]:
+    def _list_machine_variables(self, *servers: Effective) -> list[str]:
         """Return the variables of the system that set an option of these servers."""
         names = {option.environment_name for effective in servers for option in effective.options}
         return [name for name in self._variables if name in names]
@@ -480,7 +481,7 @@ def _list_further_arguments(line: watchdog.Entry, options: OptionSet) -> list[st
     return kept
 
 
-def make_contact(host: WindowsHost, effective: layers.Effective) -> readiness.Contact:
+def make_contact(host: WindowsHost, effective: Effective) -> readiness.Contact:
     """Return where the controller asks a node: at the address of the host if it listens on all."""
     contact = readiness.make_contact(effective)
     if not is_any(contact.endpoint.host):

@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import DEPLOY
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, document, layers, watchdog
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.renamed_options import (
     extend_for_file,
@@ -70,7 +71,7 @@ class Node:
     http: frozenset[Endpoint]
     listens: frozenset[Endpoint]
     cluster_size: int
-    effective: layers.Effective
+    effective: Effective
     spelling: str = ""
 
 
@@ -78,7 +79,7 @@ class Node:
 class Files:
     """The configuration in the files. ``written``: when each was; ``nodes``: by the paths of their files."""
 
-    effective: layers.Effective | None = None
+    effective: Effective | None = None
     written: t.Mapping[str, str] = field(default_factory=dict)
     nodes: t.Mapping[str, Node] = field(default_factory=dict)
     warnings: t.Sequence[str] = ()
@@ -192,7 +193,7 @@ class Server:
         if not self.is_node:
             self.read_nodes(effective)
 
-    def read_nodes(self, manager: layers.Effective) -> list[layers.Effective]:
+    def read_nodes(self, manager: Effective) -> list[Effective]:
         """Return the options of each node, with its arguments in the watchdog file; raise ConfigError for a bad one."""
         nodes = []
         for entry, path in self._read_watchdog(manager, {}):
@@ -213,7 +214,7 @@ class Server:
         found = self._host.read_registry(foreign.MACHINE_VARIABLES)
         return {name: text for name, text in found.items() if name.upper().startswith(_PREFIXES)}
 
-    def _read_watchdog(self, effective: layers.Effective, written: dict[str, str]) -> list[tuple[watchdog.Entry, str]]:
+    def _read_watchdog(self, effective: Effective, written: dict[str, str]) -> list[tuple[watchdog.Entry, str]]:
         """Return the nodes that the manager starts, each with the absolute path of its file; empty if it has none."""
         path = effective.value("WatchdogConfig") if effective.value("EnableWatchdog") else None
         if not path:
@@ -252,7 +253,7 @@ class Server:
 
     def _read_options(
         self, kind: str, path: str, version: str, written: dict[str, str], arguments: t.Sequence[str] = ()
-    ) -> layers.Effective:
+    ) -> Effective:
         text = self._read_text(path, written)
         if text is None:
             missing = "the configuration file is missing"
@@ -352,7 +353,7 @@ def parse_options(
     path: str,
     variables: t.Mapping[str, str] | None = None,
     arguments: t.Sequence[str] = (),
-) -> layers.Effective:
+) -> Effective:
     """Return the options of a server with this file. Unknown ones are accepted: another version may have them."""
     options = option_set(kind, version)
     unknown = [item.key for item in document.read(text, where=path).items if not options.find(item.key)]
@@ -365,7 +366,7 @@ def parse_options(
     )
 
 
-def _make_node(effective: layers.Effective, spelling: str) -> Node:
+def _make_node(effective: Effective, spelling: str) -> Node:
     listens = frozenset(listener.endpoint for listener in readiness.list_listeners(effective))
     known = addresses.list_known_addresses(effective.by_name)
     return Node(known, listens, effective.value("ClusterSize"), effective, spelling)

@@ -69,7 +69,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.registr
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.secondary_indexes import WindowsDirectory
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.admission import Admission
 
 Params = t.Mapping[str, t.Any]

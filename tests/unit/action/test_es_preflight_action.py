@@ -21,8 +21,8 @@ from ansible.plugins.shell import powershell, sh
 from ansible_collections.eventstore.cluster.plugins.action import es_preflight
 from ansible_collections.eventstore.cluster.plugins.action.es_preflight import ActionModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import EMPTY_HINT
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import EMPTY_HINT
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import admission
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import preflight as windows_preflight

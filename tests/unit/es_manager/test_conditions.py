@@ -46,7 +46,7 @@ def test_data_that_are_where_they_were_are_not_looked_through(tmp_path, monkeypa
     db.mkdir()
     (db / "writer.chk").write_bytes(bytes([1] * 8))
     config.write_text(f"Db: {db}\n")
-    data.note(str(config), str(db))
+    history_marker.note_directory(str(config), str(db))
     node = Node("database", ("eventstored", "--config", str(config)), tmp_path / "database.out")
     monkeypatch.setattr(data, "find", lambda _directory: pytest.fail("it looks at each file"))
     assert conditions.obstacle(node, conditions.End()) == ""
@@ -59,7 +59,7 @@ def test_no_node_is_started_whose_index_has_become_its_data_or_whose_emptied_not
     config, db = tmp_path / "database.yaml", tmp_path / "db"
     node = Node("database", ("eventstored", "--config", str(config)), tmp_path / "database.out")
     config.write_text(f"Db: {db}\n")
-    data.note_path(str(config)).touch()
+    history_marker.locate_directory_note(str(config)).touch()
     assert "there is no database" in conditions.obstacle(node, conditions.End())
     db.mkdir()
     (db / "writer.chk").write_bytes(bytes([1] * 8))
@@ -93,7 +93,7 @@ def test_no_node_starts_that_would_truncate_its_whole_log(node: Node) -> None:
 @pytest.mark.parametrize("change", ["emptied", "elsewhere", "exchanged"])
 def test_no_node_starts_without_the_data_that_it_had(node: Node, change: str) -> None:
     config, (new, db) = node.command[-1], node.data
-    data.note(config, str(db))
+    history_marker.note_directory(config, str(db))
     history_marker.record(config, str(db), history_marker.make_mark("original", "24.10.14"))
     assert conditions.obstacle(node, conditions.End()) == ""
     if change == "emptied":
@@ -137,14 +137,14 @@ def test_a_node_waits_until_it_has_what_it_lacked(
 
 def test_the_index_of_a_node_in_memory_does_not_matter(node: Node) -> None:
     config, db = node.command[-1], node.data[1]
-    data.note(config, str(db))
+    history_marker.note_directory(config, str(db))
     (db / "index").symlink_to(db)
     Path(config).write_text(f"Db: {db}\nMemDb: true\n")
     assert "MemDb is true" in conditions.obstacle(node, conditions.End())
 
 
 def test_a_stray_file_in_the_index_does_not_keep_a_node_down(node: Node) -> None:
-    data.note(node.command[-1], str(node.data[1]))
+    history_marker.note_directory(node.command[-1], str(node.data[1]))
     (node.data[1] / "index").mkdir()
     (node.data[1] / "index/notes.txt").touch()
     assert conditions.obstacle(node, conditions.End()) == ""

@@ -15,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     ServiceError,
     StorageError,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import scavenge
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_backup
@@ -84,7 +85,7 @@ def test_a_later_backup_ends_only_the_failure_of_the_job_backup(any_host: Host) 
 
 
 def test_a_new_repository_has_not_been_verified_or_drilled(any_host: Host) -> None:
-    any_host.touch(results.LAST_PROOF, "last-backup", "last-uploaded")
+    any_host.touch(move_aside.LAST_PROOF, "last-backup", "last-uploaded")
     state_files.write_job_note(any_host.folder, results.LAST_DRILL, DRILL, any_host.now - 9)
     assert results.read_last(any_host.data)["drill"] == {"name": "0@a", "age": 9, "restore_s": 6}
     results.forget_repository(any_host.data)
@@ -92,7 +93,7 @@ def test_a_new_repository_has_not_been_verified_or_drilled(any_host: Host) -> No
 
 
 def test_each_note_reaches_its_metric(any_host: Host) -> None:
-    for moment, name in enumerate(("last-backup", results.LAST_SENT, results.LAST_PROOF, results.LAST_DRILL), 1):
+    for moment, name in enumerate(("last-backup", move_aside.LAST_SENT, move_aside.LAST_PROOF, results.LAST_DRILL), 1):
         state_files.write_job_note(any_host.folder, name, DRILL, moment)
     for job in units.JOBS:
         results.note(any_host.data, job, "disk-full", "")

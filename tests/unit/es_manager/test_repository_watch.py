@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, StorageError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results, settings, units
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import continuous_note, node_upload
 from es_manager import jobs, metrics
@@ -48,7 +49,7 @@ def test_the_job_is_repeated_after_an_outage_but_not_for_damage(tmp_path, monkey
 def test_the_job_fails_when_every_manifest_is_gone(tmp_path, monkeypatch, capsys):
     files = {}
     monkeypatch.setattr(node_upload, "open_stored", lambda _path, _cluster: connect(files))
-    stored, sent = tmp_path / "repository.json", tmp_path / results.LAST_SENT
+    stored, sent = tmp_path / "repository.json", tmp_path / move_aside.LAST_SENT
     config = {"repository": str(stored), "cluster": {"name": "orders"}, "nodes": [{"data": str(tmp_path)}]}
     (tmp_path / "jobs.json").write_text(json.dumps(config))
     arguments = ["proof", "--config", str(tmp_path / "jobs.json")]

@@ -11,6 +11,7 @@ from unittest.mock import Mock
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import (
     catalog,
@@ -19,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
     store,
     trial_start,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import repository_proof, results
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import repository_proof
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import node_upload
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_task
 from ansible_collections.eventstore.cluster.plugins.modules import (
@@ -99,7 +100,7 @@ def test_a_listing_answers_only_what_is_asked(
     monkeypatch.setattr(catalog, "list_away", str.split)
     monkeypatch.setattr(mounts, "FSTAB", tmp_path / "fstab")
     monkeypatch.chdir(tmp_path)
-    (tmp_path / results.LAST_SENT).write_text(f"{NAME}\n")
+    (tmp_path / move_aside.LAST_SENT).write_text(f"{NAME}\n")
     assert run_module("es_backup_info", locate(backups, backup=NAME), check=True)["exists"]
     assert not run(es_backup_info, locate(backups, backup="2-es1"))["exists"]
     assert run(es_backup_info, locate(backups, command="a b"))["away"] == ["a", "b"]
@@ -121,7 +122,7 @@ def test_a_verdict_is_recorded_only_for_the_database_of_the_node(
     monkeypatch.setattr(trial_start, "verify_backup", Mock(side_effect=[ServiceError("slow"), ServiceError("bad"), ""]))
 
     def list_notes() -> list[str]:
-        return [name for name in (results.FAILED_PROOF, results.LAST_PROOF) if (database.path / name).exists()]
+        return [name for name in (move_aside.FAILED_PROOF, move_aside.LAST_PROOF) if (database.path / name).exists()]
 
     for text in ("slow", "bad"):
         with pytest.raises(ServiceError, match=text):
@@ -130,7 +131,7 @@ def test_a_verdict_is_recorded_only_for_the_database_of_the_node(
         backups.note_failure(NAME)
     result = run(es_backup_proof, task, check=False)
     assert (result["event"], "warnings" in result) == ("event", False)
-    expected = [[], [results.FAILED_PROOF], [results.LAST_PROOF]] if database_id == OURS else [[], [], []]
+    expected = [[], [move_aside.FAILED_PROOF], [move_aside.LAST_PROOF]] if database_id == OURS else [[], [], []]
     assert [*notes, list_notes()] == expected
 
 

@@ -57,8 +57,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.provide
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.keep_installed import (
     parse_command_version,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, restart_check
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import restart_check
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import boot, holds
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
 from es_manager import jobs
 from es_manager.state import State
 from lab.node.log import FileLog
@@ -136,7 +137,7 @@ def open_history_note(path: Path) -> None:
     """The node may start with the data of the same release, and not with others; the unit's shell says the same."""
     config, directory = str(path.with_suffix("")), path.parents[1] / "data"
     holds.release(config)
-    data.note(config, str(directory))
+    history_marker.note_directory(config, str(directory))
     (directory / "writer.chk").touch()
     assert history_marker.read_noted(config) == [MARK]
     assert history_marker.read(config, str(directory)).history == BACKUP
@@ -191,7 +192,7 @@ def open_hook_marker(path: Path) -> None:
 
 def open_data_note(path: Path) -> None:
     directory = r"c:\EventStore\Data" if path.parent.name == "windows" else "/srv/lab/node1/data"
-    assert data.noted(str(path.with_suffix(""))) == directory
+    assert history_marker.read_directory(str(path.with_suffix(""))) == directory
 
 
 def open_inventory(path: Path) -> None:
@@ -252,7 +253,7 @@ def open_move_origin(path: Path) -> None:
     path.write_text(path.read_text("utf-8").replace("/srv/lab", str(release)))
     shutil.copytree(release / "backups/cluster1" / BACKUP / "db", release / "data", dirs_exist_ok=True)
     shutil.copy(release / "data/chaser.chk", path.parent)
-    old, new = (data.Place(config, str(db), f"{db}/index", False, "Db") for db in (release / "data", path.parent))
+    old, new = (Place(config, str(db), f"{db}/index", False, "Db") for db in (release / "data", path.parent))
     move_data.Mover(old, new).check_and_measure()
     history_marker.record(config, old.db, history_marker.make_mark(BACKUP, "3.4.0"))
     with pytest.raises(ServiceError, match="files that the move would replace"):

@@ -11,10 +11,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip 
     rules_quorum,
     rules_reachability,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.advice_generated import (
-    ADVICE,
-    UNHEALTHY,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.advice_generated import UNHEALTHY
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.findings import Doubts, Findings
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.replica_lag import (
     Meter,
@@ -208,6 +205,3 @@ def _describe_view(cluster: ClusterView, view: View) -> ViewFacts:
         "clock_offset_s": None if offset is None else round(offset, 3),
         "certificate": certificate.facts() if certificate else None,
     }
-
-
-__all__ = ["ADVICE", "RULES", "UNREACHABLE", "has_elected_leader", "is_healthy_with", "list_behind", "report"]

@@ -9,6 +9,7 @@ import functools
 import typing as t
 from dataclasses import dataclass, field, replace
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import secret
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.server_traits import traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import (
@@ -21,8 +22,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import (
     watchdog,
     writing,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective, Refused, Setting
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import (
     OptionSet,
+    Value,
     flatten_name,
     option_set,
 )
@@ -210,7 +213,7 @@ def desire(params: Params, before: str | None, *, damaged: bool = False) -> Desi
     )
 
 
-def _describe_shadowed(effective: layers.Effective, shown: Params) -> dict[str, t.Any]:
+def _describe_shadowed(effective: Effective, shown: Params) -> dict[str, t.Any]:
     """Describe the options of the file that the environment or the command line overrides."""
     shadowed = {}
     for name, setting in effective.items():
@@ -243,7 +246,7 @@ def _explain_dropped(error: ConfigError, dropped: t.Sequence[str]) -> ConfigErro
 
 
 def _warn_of_index_rebuild(
-    params: Params, options: OptionSet, before: str | None, effective: layers.Effective
+    params: Params, options: OptionSet, before: str | None, effective: Effective
 ) -> t.Iterator[str]:
     """Yield a warning if the new file makes the node reject its index (measured on 24.10.14)."""
     if not (before and options.find(_MERGE_LEVEL)):
@@ -268,9 +271,7 @@ def refuse_damaged_watchdog(text: str | None, *, where: str) -> None:
     watchdog.parse(text or "", where=where)
 
 
-def _keep_order_of_seeds(
-    options: OptionSet, before: str | None, wanted: dict[str, values.Value]
-) -> dict[str, values.Value]:
+def _keep_order_of_seeds(options: OptionSet, before: str | None, wanted: dict[str, Value]) -> dict[str, Value]:
     """Return the wanted options, with the file's seeds if only their order differs. A new file can cost a restart."""
     with contextlib.suppress(ConfigError):  # a file with a bad value is written anyway
         if before and wanted.get(seeds.OPTION):
@@ -280,7 +281,7 @@ def _keep_order_of_seeds(
     return wanted
 
 
-def _render(params: Params, options: OptionSet, before: str | None, wanted: dict[str, values.Value]) -> str:
+def _render(params: Params, options: OptionSet, before: str | None, wanted: dict[str, Value]) -> str:
     whole = params["exclusive"] is not False or before is None
     if not wanted and not options.keyed and (whole or document.is_blank(before or "")):
         raise ConfigError(
@@ -308,7 +309,7 @@ def _list_renamed(options: OptionSet) -> list[tuple[str, str]]:
     return [(old.name, new.name) for old, new in pairs if new and new.type == old.type and not options.doubt(new)]
 
 
-def _check_other_names(effective: layers.Effective, wanted: dict[str, values.Value], path: str) -> t.Iterator[str]:
+def _check_other_names(effective: Effective, wanted: dict[str, Value], path: str) -> t.Iterator[str]:
     """Yield a warning for each value that the option's other name overrides; refuse an old name in the same task."""
     for old, new in _list_renamed(effective.options):
         winner = effective[new]
@@ -323,7 +324,7 @@ def _check_other_names(effective: layers.Effective, wanted: dict[str, values.Val
 
 def _check_start(
     params: Params, options: OptionSet, before: str | None, text: str, wanted: t.Container[str]
-) -> tuple[layers.Effective, list[str]]:
+) -> tuple[Effective, list[str]]:
     """Return the options and warnings, or raise ConfigError if the server would not start with ``text``.
 
     An edit only warns of a problem that was there before: the unit may set options that the task does not know.
@@ -349,7 +350,7 @@ def _check_start(
     return effective, warnings
 
 
-def _examine(params: Params, options: OptionSet, text: str) -> tuple[layers.Effective, list[layers.Refused]]:
+def _examine(params: Params, options: OptionSet, text: str) -> tuple[Effective, list[Refused]]:
     return layers.examine(layers.read(options, text, params["path"], _get_environment(params), params["arguments"]))
 
 
@@ -369,5 +370,5 @@ def _refuse_other_file(params: Params, options: OptionSet) -> None:
         )
 
 
-def _mask(setting: layers.Setting, value: object) -> object:
-    return document.MASK if setting.option.secret and value else value
+def _mask(setting: Setting, value: object) -> object:
+    return secret.MASK if setting.option.secret and value else value

@@ -14,7 +14,11 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files, data_directory
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+    checkpoints,
+    chunk_files,
+    data_directory,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import UNKNOWN, Chunk
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import DataDirectory
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding
@@ -203,7 +207,7 @@ def _list_unverified_parts(found: Survey) -> t.Iterator[str]:
         yield f"not verified: {_format_count(archived, 'chunk')} that only the archive is expected to have"
     if encrypted := sum(file.is_encrypted for file in files):
         yield f"not verified: the records of encrypted chunks ({encrypted} of {len(files)}), apart from the checksums"
-    truncate = DataDirectory(found.db).read_checkpoints().positions.get(data_directory.TRUNCATE, 0)
+    truncate = DataDirectory(found.db).read_checkpoints().positions.get(checkpoints.TRUNCATE, 0)
     if 0 < truncate < found.tail.end:
         yield f"not verified: the end of the log, which the next start truncates at position {truncate}"
 

@@ -14,8 +14,9 @@ import typing as t
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import checkpoints, data_directory
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import read_checkpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import ALIGNED_VERSION, Chunk
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
@@ -98,13 +99,11 @@ class Log:
         self.directory, self.cache, self._salvage = directory, cache or Cache(), salvage
         self.findings: list[Finding] = []
         # In this order, each file is at least as new as the one before.
-        self._last_epoch = self._read_optional_checkpoint(data_directory.EPOCH)
-        writer = read_checkpoint(directory, data_directory.WRITER)
+        self._last_epoch = self._read_optional_checkpoint(checkpoints.EPOCH)
+        writer = read_checkpoint(directory, data_files.WRITER)
         if writer is None:
-            raise refuse_log(
-                f"has no {data_directory.WRITER}", directory, "Name the directory Db of a node, or a backup"
-            )
-        kept = data_directory.find_log_end(writer, self._read_optional_checkpoint(data_directory.TRUNCATE))
+            raise refuse_log(f"has no {data_files.WRITER}", directory, "Name the directory Db of a node, or a backup")
+        kept = data_directory.find_log_end(writer, self._read_optional_checkpoint(checkpoints.TRUNCATE))
         self.truncate = kept if kept < writer else None
         self.written = max(0, writer if past_truncation else kept)
         self.end = self.written if until is None else min(self.written, until)
@@ -344,7 +343,7 @@ class Log:
                 if not self._salvage or error.where != str(self.directory):
                     raise
                 evidence = Evidence(position, reason=error.problem)
-                self.findings.append(Finding(str(self.directory / data_directory.EPOCH), Kind.NO_EPOCH, evidence))
+                self.findings.append(Finding(str(self.directory / checkpoints.EPOCH), Kind.NO_EPOCH, evidence))
                 self._last_epoch = -1
         last = next((record for record in self.walk_back(self.end) if record.kind == EPOCH), None)
         return self._read_epoch(last.position) if last else None
@@ -397,5 +396,5 @@ def open_log(directory: Path, *, for_inspection: bool = False) -> Log:
 
     ``for_inspection``: read as much as possible, even of a corrupt log, and beyond a pending truncation.
     """
-    is_backup = not (directory / data_directory.WRITER).exists() and (directory / "db" / data_directory.WRITER).exists()
+    is_backup = not (directory / data_files.WRITER).exists() and (directory / "db" / data_files.WRITER).exists()
     return Log(directory / "db" if is_backup else directory, salvage=for_inspection, past_truncation=for_inspection)

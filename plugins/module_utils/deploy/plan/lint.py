@@ -23,6 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import is_within, join, normalize_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, commands, layers, values
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Setting
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
     Options,
@@ -319,7 +320,7 @@ def _check_arguments(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Probl
                     yield Problem("wrong-option", text, hint, where, subject=name)
 
 
-def _agrees(argument: layers.Setting, planned: object) -> bool:
+def _agrees(argument: Setting, planned: object) -> bool:
     """Tell whether an argument on Windows has the planned value. A relative path can only match its end."""
     if argument.option.path:
         given, wanted = (normalize_path(str(path), windows=True) for path in (argument.value, planned))

@@ -12,10 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import join
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, isolated
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.membership import (
-    find_role,
-    locate_endpoint,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.membership import find_role
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
@@ -199,17 +196,3 @@ def plan_certificates(
         by_name = server_traits.traits(variables["version"]).cluster_dns_in_certificates
         names += [dns["name"]] if by_name else [node.record for node in nodes]
     return {"source": variables["certificates"], "directory": directory, "names": list(dict.fromkeys(names))}
-
-
-__all__ = [
-    "PlannedServer",
-    "build_node_options",
-    "find_default_log",
-    "find_role",
-    "list_planned_servers",
-    "locate_endpoint",
-    "map_options_to_variables",
-    "name_options_variable",
-    "plan_certificates",
-    "plan_tls",
-]

@@ -14,6 +14,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, isolated, layers, writing
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Found, build_settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicious_values import (
@@ -88,7 +89,7 @@ def check(plan: Plan, known: t.Sequence[Problem], inventory: t.Sequence[HostVari
     return problems
 
 
-def _note_options(effective: layers.Effective) -> t.Iterator[str]:
+def _note_options(effective: Effective) -> t.Iterator[str]:
     """Yield notes about options that a node from 20.6 on ignores, or that keep playbooks from working."""
     yield from effective.ignored
     if effective.value("DisableAdminUi"):
@@ -111,7 +112,7 @@ def _note_shared_client_addresses(plan: Plan) -> None:
             )
 
 
-def compute_effective_options(version: str, service: ServicePlan, kind: str = "database") -> layers.Effective:
+def compute_effective_options(version: str, service: ServicePlan, kind: str = "database") -> Effective:
     """Return the effective options of a planned server of any version; raise ConfigError if it would not start."""
     options = option_set(kind, version)
     return layers.effective(
@@ -123,9 +124,7 @@ def compute_effective_options(version: str, service: ServicePlan, kind: str = "d
     )
 
 
-def _check_overrides(
-    effective: layers.Effective, server: PlannedServer, environment: t.Iterable[str]
-) -> t.Iterator[Problem]:
+def _check_overrides(effective: Effective, server: PlannedServer, environment: t.Iterable[str]) -> t.Iterator[Problem]:
     """Refuse environment variables that set an option which the plan must know."""
     variables = {re.sub("^[^_]+|_", "", name).lower(): name for name in environment}
     for name, setting in effective.items():
@@ -140,14 +139,14 @@ def _check_overrides(
             )
 
 
-def _find_enabling_variable(effective: layers.Effective, option: str) -> str:
+def _find_enabling_variable(effective: Effective, option: str) -> str:
     """Return the variable of the inventory that enables an option; empty if it is off, or the node is insecure."""
     if option not in effective or not effective.value(option) or effective.value("Insecure"):
         return ""
     return ENVIRONMENT if "Environment" in effective[option].source else OPTIONS
 
 
-def _check_dev_mode(effective: layers.Effective, label: str) -> t.Iterator[Problem]:
+def _check_dev_mode(effective: Effective, label: str) -> t.Iterator[Problem]:
     """Refuse Dev in a cluster: with it, a node makes a certificate for localhost, and trusts no other node."""
     if variable := _find_enabling_variable(effective, "Dev"):
         text = "Dev is true, which makes a node ignore its certificate and disables discovery"
@@ -162,7 +161,7 @@ def _check_licence(version: str, service: ServicePlan, label: str) -> t.Iterator
         yield Problem("no-licence", text, hint, label)
 
 
-def _check_disable_tls(effective: layers.Effective, label: str) -> t.Iterator[Problem]:
+def _check_disable_tls(effective: Effective, label: str) -> t.Iterator[Problem]:
     """Refuse DisableTls: from 20.6 on the collection sends passwords over TLS only, so it cannot operate the node."""
     if variable := _find_enabling_variable(effective, "DisableTls"):
         text = (
@@ -172,7 +171,7 @@ def _check_disable_tls(effective: layers.Effective, label: str) -> t.Iterator[Pr
         yield Problem("wrong-option", text, hint, label)
 
 
-def _check_kontrol_plane(effective: layers.Effective, label: str) -> t.Iterator[Problem]:
+def _check_kontrol_plane(effective: Effective, label: str) -> t.Iterator[Problem]:
     """Refuse the Kontrol Plane, which has its own members and majority. No stop was ever measured with it."""
     for switch in kontrol_plane.SWITCHES:
         if effective.value(switch):

@@ -9,6 +9,7 @@ import os
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import (
     OTHER_VERSION,
@@ -23,7 +24,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
     list_machine_units,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import note
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.keep_installed import (

@@ -8,7 +8,7 @@ import re
 import textwrap
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import ADVICE
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.advice_generated import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts, MemberFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (

@@ -18,8 +18,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import read_checkpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import EPOCH, DataDirectory
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import EPOCH, read_checkpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import DataDirectory
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import chunks, records
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import commands, store

@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     Remedy,
     ServiceError,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, disk, move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import (
@@ -53,7 +53,7 @@ def has_intact_log(backups: store.Store, name: str) -> bool:
     backup = backup_manifest.load(directory)
     with meter.step(f"verifying backup {name}", backup.size, read_only=True):
         log = {key: file for key, file in backup.files.items() if FileKey.parse(key).is_log}
-        return all(node_copy.is_sound(directory / key, file) for key, file in log.items())
+        return all(disk.is_sound(directory / key, file) for key, file in log.items())
 
 
 def receive(backups: store.Store, name: str, command: str) -> backup_manifest.Backup:
@@ -76,7 +76,7 @@ def receive_with(backups: store.Store, name: str, fill: t.Callable[[Path], None]
     with backups.unfinished(name) as directory:
         fill(directory)
         backup = _find_downloaded_backup(directory, name)
-        for part in (node_copy.DB, node_copy.INDEX):
+        for part in (move_aside.DB, move_aside.INDEX):
             (backup.path / part).mkdir(0o700, exist_ok=True)  # object stores have no empty directories
         try:
             node_copy.require_whole(backup, needs_index=False)
@@ -133,7 +133,7 @@ def _download(backups: store.Store, name: str, command: str, directory: Path) ->
         outcome = commands.run(command, {"NAME": name, "BACKUP": str(directory)}, may_continue=has_space)
     if outcome.code and free < reserve:
         raise node_copy.NoSpace(
-            f"backup {name} does not fit: the download was stopped with {free // node_copy.MIB} MiB free",
+            f"backup {name} does not fit: the download was stopped with {free // disk.MIB} MiB free",
             where=str(backups.path),
             hint="Nothing was kept. Add space, or set eventstore_backup_dir to another disk",
         )

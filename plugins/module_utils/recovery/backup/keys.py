@@ -23,7 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Found, Settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import CHUNK
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import CHUNK
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
 

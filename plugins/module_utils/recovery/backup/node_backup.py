@@ -29,17 +29,20 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
     backup_manifest,
     contents,
+    data_directory,
     history_marker,
     move_aside,
     old_index,
     unmanaged,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
-    CHUNK,
-    INDEX_MAP,
-    LAST_BACKUP,
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import CHUNK
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import INDEX_MAP, LAST_BACKUP
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import (
+    LOCAL,
+    Corrupt,
+    Disk,
+    detect_damage,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL, Disk
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding, Kind
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
@@ -59,6 +62,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
     store,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import job_lock
 
 ATTEMPTS = 5
@@ -110,7 +114,7 @@ class LocalMachine:
 
     def find_activity(self, data_dirs: move_aside.DataDirectories) -> Activity:
         """Tell from /proc whether a process has the database open, and whether it scavenges."""
-        place = data.Place("", str(data_dirs[DB]), str(data_dirs[INDEX]), in_memory=False, option="")
+        place = Place("", str(data_dirs[DB]), str(data_dirs[INDEX]), in_memory=False, option="")
         pids = procfs.find_writers(place.db, procfs.all_pids())
         return Activity(is_open=bool(pids), is_scavenging=data.is_scavenged(place, pids))
 
@@ -249,7 +253,7 @@ def run(
                 _classify_copy_errors(source),
             ):
                 copied = copy_with_retries(source, new, copy_once, keeps_corrupt=keeps_corrupt)
-        except node_copy.Corrupt as error:
+        except Corrupt as error:
             return report_corrupt_node(source, node.name, error, skips=not keeps_corrupt)
         with _report_as_storage_error(backups, f"backup {new.name} was made, but the removal of older ones has failed"):
             if params.get("is_extra"):
@@ -339,7 +343,7 @@ def _report_as_storage_error(backups: store.Store, outcome: str = REFUSED) -> t.
 def _classify_copy_errors(source: Source) -> t.Iterator[None]:
     """Tell the errors of a copy apart by their path: corruption of the node's files, or a fault of the backup disk."""
     try:
-        with node_copy.detect_damage(*source.data_dirs.values()):
+        with detect_damage(*source.data_dirs.values()):
             yield
     except node_copy.NoSpace as error:
         error.codes += (STORAGE,)
@@ -373,7 +377,7 @@ def _list_known_corrupt(source: Source, faults: t.Collection[str]) -> list[Path]
         base = name.removeprefix(f"{INDEX}/")
         if CHUNK.fullmatch(name):
             paths.append(source.data_dirs[DB] / name)
-        elif base == INDEX_MAP or contents.find_table_names(base) == [base]:
+        elif base == INDEX_MAP or data_directory.find_table_names(base) == [base]:
             paths.append(source.data_dirs[INDEX] / base)
     return paths
 
@@ -381,7 +385,7 @@ def _list_known_corrupt(source: Source, faults: t.Collection[str]) -> list[Path]
 def require_no_known_corruption(source: Source) -> None:
     """Raise Corrupt if a file that a backup needs has failed the last verification."""
     if known := _list_known_corrupt(source, _read_verification_faults(source)):
-        raise node_copy.Corrupt(known[0], "it has failed the last verification")
+        raise Corrupt(known[0], "it has failed the last verification")
 
 
 def _list_hidden_corruption(db: Path, faults: t.Mapping[str, last_verification.Fault]) -> list[str]:
@@ -407,7 +411,7 @@ def _record_corrupt_files(source: Source, paths: t.Iterable[Path]) -> None:
             last_verification.write(db, known._replace(faults={**found, **known.faults}))
 
 
-def report_corrupt_node(source: Source, node: str, error: node_copy.Corrupt, *, skips: bool) -> dict[str, t.Any]:
+def report_corrupt_node(source: Source, node: str, error: Corrupt, *, skips: bool) -> dict[str, t.Any]:
     """Record the corruption that has ended a backup, and raise it; if the caller ``skips`` the node, return why."""
     _record_corrupt_files(source, [error.path])
     if not skips:
@@ -497,7 +501,7 @@ def copy_with_retries(
             if is_gap and source.machine.has_archive(source.data_dirs[DB], new.version):
                 raise _build_archive_error(new.node, f"{moved} on this host") from None
             if attempt == ATTEMPTS and isinstance(moved.__cause__, contents.BadChunk):
-                raise node_copy.Corrupt(source.data_dirs[DB], str(moved)) from None
+                raise Corrupt(source.data_dirs[DB], str(moved)) from None
             if attempt == ATTEMPTS:
                 raise ServiceError(
                     f"no backup was made: the files did not fit together in {ATTEMPTS} attempts (last: {moved})",

@@ -15,6 +15,7 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations, meter
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     CorruptionError,
     FormatError,
@@ -26,18 +27,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentence
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
     chunk_files,
     contents,
+    data_directory,
     emptiness,
     move_aside,
     unmanaged,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup, load
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
-    CHUNK,
-    EPOCH,
-    INDEX_MAP,
-    WRITER,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import EPOCH
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import CHUNK, Chunk
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import INDEX_MAP
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import (
     LOCAL,
     MIB,
@@ -46,11 +44,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk i
     File,
     Keep,
     Wanted,
-    copy_file,
     detect_damage,
     is_lost,
     is_sound,
-    lock_directory,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.checksums import is_valid_map
@@ -157,7 +153,7 @@ class NodeCopy(abc.ABC):
         """Copy the tables that the map names. A merge replaces tables, and then the map, so it is read again."""
         index = self._refresh_directory(INDEX)
         if not (index / INDEX_MAP).exists():  # a small node keeps its index in memory
-            if any(contents.find_table_names(path.name) for path in index.glob("*")):
+            if any(data_directory.find_table_names(path.name) for path in index.glob("*")):
                 raise Moved("the node replaces the map of its index")
             return
         for _attempt in range(ATTEMPTS):
@@ -512,37 +508,3 @@ def read_ends(path: Path) -> bytes:
         first = stream.read(ENDS_BYTES)
         stream.seek(-min(ENDS_BYTES, os.fstat(stream.fileno()).st_size), os.SEEK_END)
         return first + stream.read()
-
-
-__all__ = [
-    "DB",
-    "INDEX",
-    "MIB",
-    "NO_LINKS",
-    "Copied",
-    "Copier",
-    "Corrupt",
-    "Moved",
-    "NoSpace",
-    "NodeCopy",
-    "Wanted",
-    "condemn_if_unreadable",
-    "copy_file",
-    "detect_damage",
-    "estimate_bytes",
-    "fill",
-    "has_failed",
-    "has_whole_index",
-    "is_sound",
-    "list_faults",
-    "list_large_files",
-    "lock_directory",
-    "look_at",
-    "note_failure",
-    "plan_chunk_copy",
-    "read_ends",
-    "report_damage",
-    "require_sound",
-    "require_space",
-    "require_whole",
-]

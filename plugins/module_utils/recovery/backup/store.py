@@ -39,7 +39,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup
     read,
     read_bytes,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL, Disk, File, is_lost
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL, Disk, is_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX, now
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
@@ -497,16 +497,3 @@ def advise_on_error(error: OSError) -> str:
     if isinstance(error, PermissionError) and os.geteuid() != 0:
         return "Run the playbook with --become, or set eventstore_backup_dir to a directory that this user can write to"
     return "Check the disk of eventstore_backup_dir"
-
-
-__all__ = [
-    "DIRECTORY",
-    "File",
-    "ListedBackup",
-    "Status",
-    "Store",
-    "advise_on_error",
-    "describe_failed_note",
-    "keep_in_use",
-    "sort_entries",
-]

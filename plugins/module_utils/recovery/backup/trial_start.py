@@ -21,6 +21,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter, server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     Again,
@@ -44,9 +45,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, document, isolated
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import read_settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import contents, gate
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+    contents,
+    data_directory,
+    disk,
+    gate,
+    move_aside,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, activity, procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import keys, node_copy
@@ -175,7 +181,7 @@ def _choose_account(backup: Backup, data: str | None) -> tuple[int, int]:
 
     Root remains only if the node's own database belongs to it. Without ``data``, the backup was just made like it.
     """
-    written = (backup.path / node_copy.DB / WRITER).stat()
+    written = (backup.path / move_aside.DB / WRITER).stat()
     if written.st_uid or not data or os.geteuid() != 0:
         return written.st_uid, written.st_gid
     for path in (Path(data, WRITER), Path(data)):
@@ -285,7 +291,7 @@ def _read_sizes_and_times(backup: Backup) -> list[tuple[int, int]]:
 @contextlib.contextmanager
 def reserve_scratch(scratch: Path, rival: str = "another backup is being verified") -> t.Iterator[None]:
     """Keep other runs out of the scratch directory, and delete it at the end. ``rival``: says that one is there."""
-    with node_copy.lock_directory(scratch.parent, rival):
+    with disk.lock_directory(scratch.parent, rival):
         try:
             yield
         finally:
@@ -302,7 +308,7 @@ def fill(scratch: Path, backup: Backup, owner: tuple[int, int]) -> None:
 
     Files that the node can change, or that its account cannot read, are copied; the others are linked.
     """
-    parts = {part: backup.path / part for part in (node_copy.DB, node_copy.INDEX)}
+    parts = {part: backup.path / part for part in (move_aside.DB, move_aside.INDEX)}
     fill_from(scratch, parts, {name: file.used for name, file in backup.files.items()}, backup.position, owner)
 
 
@@ -310,20 +316,20 @@ def fill_from(
     scratch: Path, parts: t.Mapping[str, Path], sizes: t.Mapping[str, int], position: int, owner: tuple[int, int]
 ) -> None:
     """Do as ``fill`` from the directories of a log and its index. ``sizes``: the used bytes of each file, by key."""
-    written = f"{node_copy.DB}/{contents.list_chunks(parts[node_copy.DB], position)[-1].name}"
+    written = f"{move_aside.DB}/{contents.list_chunks(parts[move_aside.DB], position)[-1].name}"
     user = os.geteuid() if owner[0] == -1 else owner[0]
-    for folder in (scratch, *(scratch / name for name in (node_copy.DB, node_copy.INDEX, "log"))):
+    for folder in (scratch, *(scratch / name for name in (move_aside.DB, move_aside.INDEX, "log"))):
         _make_folder(folder, owner)
     _require_access(scratch, owner)
     for name, used in sizes.items():
-        is_read = name.startswith(f"{node_copy.DB}/chunk-") or contents.find_table_names(name)
+        is_read = name.startswith(f"{move_aside.DB}/chunk-") or data_directory.find_table_names(name)
         source = FileKey.parse(name).locate(parts)
         with contextlib.suppress(OSError):  # also where the file system has no links
             if is_read and name != written and source.stat().st_uid == user:
                 os.link(source, scratch / name)
                 continue
         node_copy.require_space(scratch, used)
-        node_copy.copy_file(source, scratch / name, used)
+        disk.copy_file(source, scratch / name, used)
         with contextlib.suppress(PermissionError):  # only root can give a file away
             os.chown(scratch / name, *owner)
 
@@ -335,7 +341,7 @@ def _start_and_check_log(scratch: Path, backup: Backup, software: Software, time
     """
     with run_as_leader(scratch, backup, software, timeout_s) as node:
         unread = _require_event(node.address, backup)
-    reached = contents.read_positions(scratch / node_copy.DB)[WRITER]
+    reached = contents.read_positions(scratch / move_aside.DB)[WRITER]
     if reached < backup.position:
         raise Failed(
             f"the log of a node that was started with the backup goes up to {reached}, that of the backup to "
@@ -371,11 +377,11 @@ def run_as_leader(
     options = {
         **isolated.build_standalone_options(software.version, iter(_find_free_ports()), access),
         **{name: value for name, value in given if name.lower() in _INHERITED},
-        **{"Db": str(scratch / node_copy.DB), "Index": str(scratch / node_copy.INDEX), "Log": str(scratch / "log")},
+        **{"Db": str(scratch / move_aside.DB), "Index": str(scratch / move_aside.INDEX), "Log": str(scratch / "log")},
     }
     # Some do not start with chunks of another size.
-    if (scratch / node_copy.DB).exists() and option_set("database", software.version).find("ChunkSize"):
-        options["ChunkSize"] = contents.list_chunks(scratch / node_copy.DB, backup.position)[0].chunk_size
+    if (scratch / move_aside.DB).exists() and option_set("database", software.version).find("ChunkSize"):
+        options["ChunkSize"] = contents.list_chunks(scratch / move_aside.DB, backup.position)[0].chunk_size
     config = scratch / "node.yaml"
     config.write_text(document.to_text(adjust(options)))
     config.chmod(0o644)

@@ -13,9 +13,10 @@ import os
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import checkpoints, disk, gate
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import TRUNCATE, WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import TRUNCATE
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic

@@ -19,6 +19,7 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     ConfigError,
     CorruptionError,
@@ -37,7 +38,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     index_rewind,
     unmanaged,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import CHASER, TRUNCATE, WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import CHASER, TRUNCATE
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import messages
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, UNIX_EPOCH

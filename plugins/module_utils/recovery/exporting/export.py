@@ -78,7 +78,7 @@ def _copy_local(files: Blueprint, target: Destination) -> bool:
             piece
             and piece.is_final
             and not path.is_symlink()
-            and node_copy.is_sound(path, disk.File(piece.size, piece.used, piece.crc32))
+            and disk.is_sound(path, disk.File(piece.size, piece.used, piece.crc32))
         ):
             del missing[path]
         else:

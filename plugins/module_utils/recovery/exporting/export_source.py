@@ -53,12 +53,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
     UNCHANGED,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_reader import (
+    Description,
     StoredReader,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_task import (
-    AroundPoint,
-    Description,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_task import AroundPoint
 
 Params = t.Mapping[str, t.Any]
 _THIS_HOST, _DOWNLOADS = "this host", "the repository"

@@ -8,6 +8,7 @@ node is emptied again, and that is always correct.
 
 from __future__ import annotations
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
     data_directory,
@@ -101,7 +102,7 @@ def _is_safe_to_empty(found: exchange.Exchange) -> bool:
 
     Someone may have started the node manually, so that it has replicated more.
     """
-    if not (found.data_dirs[DB] / data_directory.WRITER).exists():
+    if not (found.data_dirs[DB] / data_files.WRITER).exists():
         return True
     try:
         live, old = Log(found.data_dirs[DB], salvage=True), Log(found.aside[DB], salvage=True)

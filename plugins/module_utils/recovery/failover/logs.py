@@ -10,6 +10,7 @@ import time
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     Again,
     EventStoreError,
@@ -184,7 +185,7 @@ def compare(db: str, kept: CutFacts | None, *, is_aside: bool) -> Own | None:
 
     With ``is_aside``, or if the node is empty, its newest set-aside log from the old site is compared.
     """
-    aside = _find_newest_aside(db) if is_aside or not Path(db, data_directory.WRITER).exists() else ""
+    aside = _find_newest_aside(db) if is_aside or not Path(db, data_files.WRITER).exists() else ""
     aside = _find_old_site_aside(db, aside, kept) if kept else aside
     found = data_directory.find(os.path.join(db, aside)) if aside or not is_aside else None
     if found is None:
@@ -283,7 +284,7 @@ def _list_asides(db: str) -> list[str]:
 
 def _is_from_repair(aside: Path) -> bool:
     """Tell whether a directory has only the few files that a repair has replaced."""
-    return (aside / f"{data_directory.WRITER}~").exists() and not (aside / data_directory.WRITER).exists()
+    return (aside / f"{data_files.WRITER}~").exists() and not (aside / data_files.WRITER).exists()
 
 
 def _is_half_aside(config: str, db: str) -> bool:
@@ -293,5 +294,5 @@ def _is_half_aside(config: str, db: str) -> bool:
     """
     if failback.list_interrupted(move_aside.locate_data_directories(db, "")):
         return True
-    is_begun = not Path(db, data_directory.WRITER).exists() and bool(_find_newest_aside(db))
+    is_begun = not Path(db, data_files.WRITER).exists() and bool(_find_newest_aside(db))
     return is_begun and history_marker.locate_directory_note(config).exists() and bool(holds.read_hold(config))

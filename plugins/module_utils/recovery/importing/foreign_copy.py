@@ -14,6 +14,7 @@ import os
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     Again,
     CorruptionError,
@@ -23,6 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+    checkpoints,
     chunk_files,
     data_directory,
     scavenge_safety,
@@ -113,7 +115,7 @@ def find_intact_log(db: Path) -> IntactLog:
     Only the chunks on which that decision depends are verified here, so that an import reads the others once.
     """
     positions = DataDirectory(db).read_checkpoints().positions
-    writer, truncate = positions.get(data_directory.WRITER), positions.get(data_directory.TRUNCATE, -1)
+    writer, truncate = positions.get(data_files.WRITER), positions.get(checkpoints.TRUNCATE, -1)
     files = _ChunkFiles(db, writer)
     chunks = files.choose_chain()
     last = chunks[-1]
@@ -157,7 +159,7 @@ class _ChunkFiles:
         self._db, self._writer = db, writer or 0
         self._is_intact: dict[str, bool] = {}
         self._versions: dict[int, list[str]] = collections.defaultdict(list)  # by number, the newest first
-        for name in sorted(filter(data_directory.CHUNK.fullmatch, os.listdir(db)), reverse=True):
+        for name in sorted(filter(chunk_files.CHUNK.fullmatch, os.listdir(db)), reverse=True):
             self._versions[chunk_files.parse_number(name)].append(name)
 
     def choose_chain(self) -> list[Chunk]:
@@ -321,11 +323,11 @@ def _check_scavenges(log: Log, writer: int | None) -> list[str]:
 def _warn_of_lost_end(db: Path, last: Chunk, readable: int, writer: int | None, truncate: int) -> list[str]:
     """Return a warning if the readable log ends before the position that the node had reached, or that is unknown."""
     if writer is None:
-        return [f"{db} has no usable {data_directory.WRITER}, so it is not known whether the end of its log is missing"]
+        return [f"{db} has no usable {data_files.WRITER}, so it is not known whether the end of its log is missing"]
     if readable >= writer:
         return []
     if readable >= data_directory.find_log_end(writer, truncate):
-        return [f"{db}/{data_directory.TRUNCATE} discards the log from position {truncate} to {writer}"]
+        return [f"{db}/{checkpoints.TRUNCATE} discards the log from position {truncate} to {writer}"]
     lacking = [f"the end of {last.name}"] if readable < last.end else []
     lacking += map(chunk_files.format_name, range(last.last + 1, (writer - 1) // last.chunk_size + 1))
     return [

@@ -14,7 +14,7 @@ import typing as t
 import zlib
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files, meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     ConfigError,
     CorruptionError,
@@ -361,10 +361,10 @@ def _list_checkpoints(intact: IntactLog) -> dict[str, int]:
     """Return the checkpoint values for the new backup by file name; proposal.chk only if the imported copy has it."""
     end, epoch = intact.log.end, intact.epoch
     positions = {
-        data_directory.WRITER: end,
-        data_directory.CHASER: end,
-        data_directory.EPOCH: epoch.position,
-        data_directory.TRUNCATE: -1,
+        data_files.WRITER: end,
+        checkpoints.CHASER: end,
+        checkpoints.EPOCH: epoch.position,
+        checkpoints.TRUNCATE: -1,
     }
     try:
         proposal = checkpoints.read_checkpoint(intact.log.directory, data_directory.PROPOSAL)

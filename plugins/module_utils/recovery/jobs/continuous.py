@@ -20,7 +20,7 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import members, query
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files, explanations
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     EventStoreError,
     FormatError,
@@ -34,7 +34,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
     checkpoints,
     chunk_files,
-    data_directory,
     emptiness,
     history_marker,
     unmanaged,
@@ -120,8 +119,8 @@ class _LogEnd(t.NamedTuple):
     @classmethod
     def read(cls, db: Path) -> _LogEnd:
         """Look at the log in a directory; raise FileNotFoundError if it has none."""
-        inode = (db / data_directory.WRITER).stat().st_ino
-        return cls(inode, checkpoints.read_checkpoint(db, data_directory.WRITER) or 0)
+        inode = (db / data_files.WRITER).stat().st_ino
+        return cls(inode, checkpoints.read_checkpoint(db, data_files.WRITER) or 0)
 
 
 class _Silence(t.NamedTuple):
@@ -232,7 +231,7 @@ class Uploader:
         """Upload all that is committed now, and note the time. Return None if the node is in no state to tell."""
         began, self._round_at = time.time(), time.monotonic()
         # Also for a node that never answers: without its note, the followers' would say that nothing is at risk.
-        if os.path.exists(self._db / data_directory.WRITER):
+        if os.path.exists(self._db / data_files.WRITER):
             with contextlib.suppress(OSError):  # a full data disk must not end the uploads
                 continuous_note.create_if_missing(self._db)
         outcome = self._try_round()
@@ -416,7 +415,7 @@ class Uploader:
             return None
         last_commit = role.last_commit
         if last_commit is None:
-            last_commit = (checkpoints.read_checkpoint(self._db, data_directory.WRITER) or 0) - 1
+            last_commit = (checkpoints.read_checkpoint(self._db, data_files.WRITER) or 0) - 1
         if session.shipper.defect is Defect.OTHER_DATABASE:
             session.is_empty = session.watch.is_empty()
             return self._judge(session)

@@ -13,9 +13,9 @@ import time
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import read_duration
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import commands
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import (
     calendar,

@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     StorageError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker, move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import source_node, store, trial_start
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import drill
@@ -69,14 +69,16 @@ def run(
     began, progress = time.monotonic(), progress or Progress()
     repository = node_upload.open_stored(settings_path, cluster)
     opening_s = time.monotonic() - began
-    sent = state_files.read(Path(state_files.locate_notes(data), results.LAST_SENT), results.MAX_TEXT) if data else None
+    sent = (
+        state_files.read(Path(state_files.locate_notes(data), move_aside.LAST_SENT), results.MAX_TEXT) if data else None
+    )
     report = verification.verify(repository, socket.gethostname(), LogName.find_backup(backup), progress.begin_download)
     # A backup from before these settings can have gone to other storage.
     if sent and not (backup or report.backup or report.faults) and sent.modified_at > os.stat(settings_path).st_mtime:
         name = make_printable(sent.content.decode("utf-8", "replace").strip())
         report.faults.append(f"every backup is gone, although this host has uploaded {name}")
     report.raise_faults(repository.rclone.location)
-    notes = {results.LAST_PROOF: report.backup}
+    notes = {move_aside.LAST_PROOF: report.backup}
     try:
         began = time.monotonic()
         reader = _open_restorable(repository, backup, report) if report.backup else None

@@ -303,33 +303,3 @@ def describe_jobs(data: str) -> dict[str, t.Any]:
         if run.get("sent_at"):
             jobs[job]["sent_s"] = time.time() - run["sent_at"]
     return {"last": read_last(data), "jobs": jobs}
-
-
-__all__ = [
-    "FAILED_PROOF",
-    "LAST_DRILL",
-    "LAST_PROOF",
-    "LAST_SENT",
-    "Drill",
-    "Failure",
-    "clear_drill",
-    "clear_proof",
-    "describe_jobs",
-    "find_failed_jobs",
-    "forget_drill",
-    "forget_repository",
-    "is_of_database",
-    "is_of_earlier_boot",
-    "measure_failure",
-    "note",
-    "note_absent_node",
-    "note_cancellation",
-    "note_failure",
-    "note_interruption",
-    "note_new_leader",
-    "note_start",
-    "read_drill",
-    "read_last",
-    "read_results",
-    "report_failed_job",
-]

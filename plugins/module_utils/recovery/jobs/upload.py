@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import LAST_SENT
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import (
     commands,
@@ -26,7 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
     node_copy,
     store,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.results import LAST_SENT, is_of_database
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.results import is_of_database
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import node_upload
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.standing import ForeignRepository
 

@@ -24,7 +24,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
     checkpoints,
-    contents,
     data_directory,
     gate,
     index_tables,
@@ -127,7 +126,7 @@ def _measure_tables(index: Path) -> int:
     """Return the bytes of all tables. The map is not read, because a running node replaces it at each merge."""
     size = 0
     for path in index.iterdir():
-        if contents.find_table_names(path.name) == [path.name]:
+        if data_directory.find_table_names(path.name) == [path.name]:
             with contextlib.suppress(FileNotFoundError):  # it has just been merged into a table that is counted
                 size += path.stat().st_size
     return size

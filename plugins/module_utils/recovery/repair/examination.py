@@ -11,7 +11,7 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files, meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
     chunk_files,
@@ -91,7 +91,7 @@ def examine(own: Copy, suspects: t.Iterable[str] = (), *, is_urgent: bool = Fals
         own.active_bytes = max(0, files.tail.end - active.start)
         with contextlib.suppress(OSError):  # the digest stays unknown, and is not compared
             own.active_digest = scanner.digest_records(files.db / active.name, own.active_bytes)
-        if data_directory.WRITER in files.tail.faults:  # then only the chunk itself tells how far the log went
+        if data_files.WRITER in files.tail.faults:  # then only the chunk itself tells how far the log went
             files.tail = files.tail._replace(written=max(files.tail.written, _find_end_of_data(files.db, active)))
     if files.tail.end < files.tail.written:
         own.loss = _describe_loss(files)

@@ -10,6 +10,7 @@ import os
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     SEE_STATUS,
     Again,
@@ -26,13 +27,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     index_rewind,
     scavenge_note,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import CHASER, EPOCH, TRUNCATE
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
-    CHASER,
-    EPOCH,
-    TRUNCATE,
-    DataDirectory,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import DataDirectory
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Kind, suppress_faults
@@ -82,7 +79,7 @@ def resume(data_dirs: DataDirectories, *, check: bool = False) -> bool:
     begun = [found for found in exchange.find_all(data_dirs) if found.has_begun]
     unfinished = [found for found in begun if found.is_sealed]
     # A finished exchange can have lost its journal already.
-    harmless = (PURPOSE, "") if (data_dirs[DB] / data_directory.WRITER).exists() else (PURPOSE,)
+    harmless = (PURPOSE, "") if (data_dirs[DB] / data_files.WRITER).exists() else (PURPOSE,)
     if any(found.journal.purpose not in harmless and not found.has_arrived for found in begun):
         raise ServiceError("a restore of this node was interrupted", hint="Finish it first", remedies=[SEE_STATUS])
     if begun and not check:
@@ -237,7 +234,7 @@ def _list_chunk_keys(db: Path, is_wanted: t.Callable[[int], bool]) -> set[FileKe
     return {
         FileKey(DB, name)
         for name in os.listdir(db)
-        if data_directory.CHUNK.fullmatch(name) and is_wanted(chunk_files.parse_number(name))
+        if chunk_files.CHUNK.fullmatch(name) and is_wanted(chunk_files.parse_number(name))
     }
 
 

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     Again,
     Playbook,
@@ -14,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     ServiceError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.explanations import explain
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import UNKNOWN, Chunk
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding, Kind
@@ -237,9 +238,9 @@ def _plan_end_of_log(plan: Plan, own: Copy, peers: t.Sequence[Copy], request: Re
     The cut discards events on this node. Raise ServiceError unless they exist elsewhere or the loss is accepted.
     """
     tail, active = own.files.tail, own.files.active
-    if active and active.is_encrypted and data_directory.WRITER in tail.faults:
-        raise refuse(own.host, f"{tail.faults[data_directory.WRITER].sentence}, and the log is encrypted")
-    torn = [fault for fault in tail.faults.values() if data_directory.CHUNK.fullmatch(fault.file)]
+    if active and active.is_encrypted and data_files.WRITER in tail.faults:
+        raise refuse(own.host, f"{tail.faults[data_files.WRITER].sentence}, and the log is encrypted")
+    torn = [fault for fault in tail.faults.values() if chunk_files.CHUNK.fullmatch(fault.file)]
     plan.steps += [Step(fault, Action.RESET) for fault in tail.faults.values() if fault not in torn]
     if (
         request.is_named

@@ -21,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
     backup_manifest,
     contents,
+    data_directory,
     disk,
     emptiness,
     history_marker,
@@ -28,7 +29,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     move_aside,
     unmanaged,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import CHUNK, LAST_BACKUP
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import CHUNK
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import LAST_BACKUP
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import (
     ORIGINAL_HISTORY,
     UNKNOWN_HISTORY,
@@ -317,5 +319,7 @@ class _RepositoryCopy(node_copy.NodeCopy):
         if unmanaged.is_unmanaged(db):
             new.history = standing.OwnLog.read(db).settle(Survey(self._upload.repository)).history.name or new.history
         tables = set(contents.read_index_tables(new.path / INDEX))  # a merge can have replaced some that were queued
-        files = {name: each for name, each in self._contents.items() if tables >= set(contents.find_table_names(name))}
+        files = {
+            name: each for name, each in self._contents.items() if tables >= set(data_directory.find_table_names(name))
+        }
         self._made = upload.begin_manifest(new, files, db)

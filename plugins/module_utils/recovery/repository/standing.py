@@ -235,19 +235,3 @@ def claim_repository(repository: Repository, db: Path, *, check: bool) -> list[s
             "If that cluster still runs, give it another eventstore_backup_repository"
         )
     return warnings
-
-
-__all__ = [
-    "CLAIM_OPTION",
-    "CONTESTED",
-    "NEEDED",
-    "Defect",
-    "ForeignRepository",
-    "OwnLog",
-    "claim_repository",
-    "find_conflict",
-    "is_foreign",
-    "object_to_successor",
-    "require_own",
-    "suggest_claim",
-]

@@ -10,6 +10,7 @@ import re
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     FormatError,
     Playbook,
@@ -17,7 +18,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     ServiceError,
     StorageError,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import layout, manifest, marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import Rclone, make_scratch
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import (

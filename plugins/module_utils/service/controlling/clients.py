@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import pro
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
 
 
 class Clients:

@@ -23,7 +23,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import mask_command
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker, truncation
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+    data_directory,
+    history_marker,
+    truncation,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import INDEX_MAP, OLD_INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import notes
@@ -276,8 +280,13 @@ class Control:
         if self._check_mode:
             return
         for place in places:
-            if place.config and not place.in_memory and not data.noted(place.config) and data.find(place.db):
-                data.note(place.config, os.path.realpath(place.db))
+            if (
+                place.config
+                and not place.in_memory
+                and not history_marker.read_directory(place.config)
+                and data_directory.find(place.db)
+            ):
+                history_marker.note_directory(place.config, os.path.realpath(place.db))
 
     def measure_work(self) -> float:
         """Return a number that grows while the node works; 0 if it may be another node of its manager."""

@@ -22,13 +22,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
-    data,
     database_summary,
     process_tree,
     readiness,
     restart_check,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import place
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import (
@@ -38,7 +38,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.units i
 )
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.discovery import DiscoveredCluster
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
@@ -156,7 +156,7 @@ class InstalledControl(Control):
             return
         if self.running.unit.pid and not self._find_earlier_fault():  # the running node tells more than the note
             return
-        coming = restart_check.foresee(data.make_place(effective, ""), effective.value("ClusterSize"))
+        coming = restart_check.foresee(place.make_place(effective, ""), effective.value("ClusterSize"))
         fault = restart_check.compare(before, coming, self._leader_has, self._list_peers).fault
         if fault and not (coming.directory and self._may_bring_data()):
             raise self._explain_other_node(fault, "Nothing was changed")
@@ -169,7 +169,7 @@ class InstalledControl(Control):
     def _compare_data(self, effective: Effective) -> t.Iterator[str]:
         """Report a next start without the data that the node has open."""
         used, held = database_summary.find_open(self.running.pids())
-        coming = restart_check.foresee(data.make_place(effective, self.running.config), None)
+        coming = restart_check.foresee(place.make_place(effective, self.running.config), None)
         if not held or not held.writer or (coming.directory and self._sees_other_files(used, held)):
             return
         is_in_place, found = coming.directory == used, coming.database

@@ -22,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import server_rules
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import DEFAULT, Effective
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree, readiness
@@ -83,7 +84,7 @@ def _choose_account(start: Start, *, prepares: bool) -> Account:
     return unit_start.get_deciding_account(start)
 
 
-def _check_support(effective: layers.Effective) -> list[str]:
+def _check_support(effective: Effective) -> list[str]:
     return [_WITHOUT_TLS] if effective.value("DisableTls") and not effective.value("Insecure") else []
 
 
@@ -120,7 +121,7 @@ def _check_index(account: Account, node: Place) -> t.Iterator[str]:
         )
 
 
-def locate_certificates(effective: layers.Effective) -> server_rules.Files | None:
+def locate_certificates(effective: Effective) -> server_rules.Files | None:
     """Return the certificate files that a node loads; None if it loads none."""
     identity = readiness.get_tls_identity(effective)
     if not identity or any(map(effective.value, _OTHER_IDENTITY)):
@@ -129,12 +130,12 @@ def locate_certificates(effective: layers.Effective) -> server_rules.Files | Non
     return server_rules.Files(*identity, "" if has_store else effective.value("TrustedRootCertificatesPath") or "")
 
 
-def check_certificates(definition: Definition, effective: layers.Effective) -> t.Iterator[str]:
+def check_certificates(definition: Definition, effective: Effective) -> t.Iterator[str]:
     """Report why a node would not load its certificates at a reload."""
     return _check_certificates((definition.user, definition.group), effective)
 
 
-def _check_certificates(account: Account, effective: layers.Effective) -> t.Iterator[str]:
+def _check_certificates(account: Account, effective: Effective) -> t.Iterator[str]:
     files = locate_certificates(effective)
     if not files:
         return
@@ -212,7 +213,7 @@ def find_unwritable(running: ServiceProcesses, *, keeps_config: bool = True) -> 
         return None
     for place in running.places():
         for option, path in _list_needed(place).items():
-            is_from_file = not place.effective or place.effective[option].source in (layers.DEFAULT, *layers.FILES)
+            is_from_file = not place.effective or place.effective[option].source in (DEFAULT, *layers.FILES)
             if is_from_file and not keeps_config:
                 continue
             if os.path.isabs(path) and not any(locations.is_inside(path, directory) for directory in writable):
@@ -223,7 +224,7 @@ def find_unwritable(running: ServiceProcesses, *, keeps_config: bool = True) -> 
 def _list_needed(place: Place) -> dict[str, str]:
     """Map the options that name a directory to which a node writes to that directory."""
     needed = {} if place.in_memory else {"Db": place.db, "Index": place.index}
-    if place.effective and place.effective["Log"].source != layers.DEFAULT:
+    if place.effective and place.effective["Log"].source != DEFAULT:
         needed["Log"] = str(place.effective.value("Log") or "")
     return needed
 

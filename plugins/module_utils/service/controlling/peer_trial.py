@@ -32,7 +32,7 @@ if t.TYPE_CHECKING:
     import ssl
 
     from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import Certificate
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.discovery import (
         Answers,

@@ -17,18 +17,20 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import keyed, layers
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import DEFAULT, Effective
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.server_start import Start
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import unit_start
 
 # Without their values a server does not find or cannot read its data. See also Option.change.
 _VITAL = ("Index", "MemDb", "Transform", "DbLogFormat", "ChunkSize", "NodeExecutable", "WatchdogConfig")
 _WITHOUT_ICU = "DOTNET_SYSTEM_GLOBALIZATION_INVARIANT"
-_SOURCES_OUTSIDE_UNIT = (*layers.FILES, keyed.JSON, layers.DEFAULT)
+_SOURCES_OUTSIDE_UNIT = (*layers.FILES, keyed.JSON, DEFAULT)
 
 
 @dataclass(frozen=True)
@@ -36,8 +38,8 @@ class _Server:
     """What comes of a start. ``nodes``: the database nodes that it makes, with absolute directories."""
 
     start: Start
-    effective: layers.Effective | None
-    nodes: t.Sequence[data.Place]
+    effective: Effective | None
+    nodes: t.Sequence[Place]
 
 
 def check(running: ServiceProcesses, request: ServiceOptions) -> list[str]:
@@ -69,7 +71,7 @@ def _read_installed(running: ServiceProcesses, start: Start) -> _Server:
     config = start.find_config() or running.config
     try:
         options = running.effective.options if running.effective else running.options
-        effective: layers.Effective | None = start.read_options(options, config)
+        effective: Effective | None = start.read_options(options, config)
     except (OSError, EventStoreError):
         effective = start.guess_options(config, running.definition.kind)
     return _describe(
@@ -136,7 +138,7 @@ def _find_harms(old: _Server, new: _Server, request: ServiceOptions) -> list[str
     return harms
 
 
-def _list_vital_changes(old: layers.Effective, new: layers.Effective, request: ServiceOptions) -> t.Iterator[str]:
+def _list_vital_changes(old: Effective, new: Effective, request: ServiceOptions) -> t.Iterator[str]:
     """Yield the vital options that the unit has set, and that would get another value from the file or by default.
 
     A task that has ``environment`` or ``arguments`` leaves an entry out on purpose.

@@ -15,18 +15,17 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import ADOPT, OWN_SERVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release, parse_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory, history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs, vendor
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.notes import read_if_exists, write
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.upgrade import Change
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import (
-    Definition,
-    read_if_exists,
-    write,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place, make_place
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_services, program_version
 
 if t.TYPE_CHECKING:
@@ -92,7 +91,7 @@ class OthersProvider(systemd.UnitProvider):
 class Others(ServiceProcesses):
     """The node of a service that this collection did not write. Nothing is noted next to its configuration."""
 
-    def places(self) -> list[data.Place]:
+    def places(self) -> list[Place]:
         return []
 
     def is_barred(self) -> bool:
@@ -150,7 +149,7 @@ class Replacement(Change):
         old, new = self._previous.running, self.running
         is_back = isinstance(new, Others)
         (self._previous if is_back else self).admission.refuse_foreign_start(is_stopped=not old.pids())
-        if isinstance(old, Others) and old.is_barred() and not old.pids() and data.noted(new.config):
+        if isinstance(old, Others) and old.is_barred() and not old.pids() and history_marker.read_directory(new.config):
             # The node was taken over before, and may have been moved or upgraded since.
             stale = find_mismatch(_describe_last_run(new), _describe_next_run(old), old.config, is_back=True)
             self._no_rollback = stale.problem if stale else ""
@@ -171,8 +170,8 @@ class Replacement(Change):
 
     def go(self, result: Outcome) -> None:
         for place in self.running.places():  # from now on no start of it is on an empty directory
-            if data.find(place.db):
-                data.note(place.config, os.path.realpath(place.db))
+            if data_directory.find(place.db):
+                history_marker.note_directory(place.config, os.path.realpath(place.db))
         self._previous.install(result, present=None, enabled=False)  # first, so that a boot never starts both
 
     def back(self, result: Outcome) -> None:
@@ -275,10 +274,13 @@ def _describe_last_run(running: ServiceProcesses) -> Run:
     used = next(filter(None, map(data.used_by, pids)), None)
     answer = running.inspect().answer if running.effective and pids else {}
     if isinstance(running, Others):
-        noted = configured.directory if configured.directory and data.find(configured.directory) else None
+        noted = configured.directory if configured.directory and data_directory.find(configured.directory) else None
         command: t.Sequence[str] = running.definition.argv
     else:
-        noted, command = data.noted(running.config), systemd.read_installed_command(running.definition.name)
+        noted, command = (
+            history_marker.read_directory(running.config),
+            systemd.read_installed_command(running.definition.name),
+        )
     directory = used or noted or ""
     # Where the configuration has been changed since, it does not tell where the index is.
     index = configured.index if _is_same_path(directory, configured.directory) else ""
@@ -301,7 +303,7 @@ def _describe_next_run(running: ServiceProcesses) -> Run:
 
 def _describe_configured(running: ServiceProcesses) -> Run:
     """Return the directories that the files of the service name."""
-    place = data.make_place(running.effective, running.config) if running.effective else None
+    place = make_place(running.effective, running.config) if running.effective else None
     if place is None or place.in_memory:
         return Run(running.definition.name, "", "", "")
     home = running.start.directory

@@ -22,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.untruste
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.notes import write
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import Program
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import (
     exit_reasons,
@@ -34,7 +35,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.provide
     Provider,
     open_own,
     provide_run_dir,
-    write,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import boot
 

@@ -18,7 +18,6 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.directories import give, keep
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.notes import read_if_exists, write
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
@@ -221,6 +220,3 @@ def open_own(path: Path, flags: int, mode: int = 0o600) -> int:
         return descriptor
     os.close(descriptor)
     raise OSError(errno.EPERM, "it is a link, or belongs to another user; remove it", str(path))
-
-
-__all__ = ["Definition", "Provider", "open_own", "provide_run_dir", "read_if_exists", "write"]

@@ -17,12 +17,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.notes import read_if_exists
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import exit_reasons, keep_installed
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import (
     Definition,
     Provider,
     provide_run_dir,
-    read_if_exists,
 )
 
 if t.TYPE_CHECKING:

@@ -13,12 +13,9 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.notes import read_if_exists, write
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import (
-    Definition,
-    read_if_exists,
-    write,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.systemd import MARK
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import boot
 

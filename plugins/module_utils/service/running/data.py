@@ -14,6 +14,7 @@ import os
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     EventStoreError,
     Playbook,
@@ -22,13 +23,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import EMPTY_HINT
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
-    CHUNK,
-    WRITER,
-    Data,
-    find,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import CHUNK
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import Data, find
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.history_marker import (
     DIRECTORY_SUFFIX as NOTE_SUFFIX,
 )
@@ -42,7 +40,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.running
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place, make_place
 
 
-def list_directories(effective: layers.Effective, home: Path = Path()) -> tuple[Path, ...]:
+def list_directories(effective: Effective, home: Path = Path()) -> tuple[Path, ...]:
     """Return the directories to which a node writes: data and index. ``home``: its working directory."""
     node = make_place(effective, "")
     wanted = () if node.in_memory else (home / node.db, home / (effective.value("Index") or node.db))
@@ -188,28 +186,3 @@ def _report_missing(node: Place, was: str) -> Problem:
         f"nodes or the backups may have a copy. {EMPTY_HINT}",
         remedies=[Remedy("If no node has them, to see how to restore a backup", Playbook("backups"))],
     )
-
-
-__all__ = [
-    "EMPTY_HINT",
-    "NOTE_SUFFIX",
-    "Data",
-    "Place",
-    "find",
-    "find_losses",
-    "find_open_databases",
-    "follow",
-    "has_data",
-    "is_scavenged",
-    "list_directories",
-    "losses",
-    "make_place",
-    "note",
-    "note_path",
-    "noted",
-    "read_noted_beside",
-    "read_place",
-    "recall_directory",
-    "require_own",
-    "used_by",
-]

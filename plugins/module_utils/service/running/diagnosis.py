@@ -14,7 +14,7 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import read_settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification, scanner
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.structure import survey
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.verifying_read import read_blocks
@@ -31,7 +31,7 @@ _TAIL_BYTES, _RECENT_S, _MOST_SUSPECTS = 64 * 1024, 86400, 8
 
 def list_suspects(db: str, log: str, output: str = "") -> set[str]:
     """List the files that the node's recent errors name, unless they were replaced since."""
-    named = [match[0] for match in data_directory.CHUNK.finditer(output)]
+    named = [match[0] for match in chunk_files.CHUNK.finditer(output)]
     for path in (path for pattern in _ERROR_LOGS for path in Path(log).glob(pattern)) if log else ():
         with contextlib.suppress(OSError):
             named += _read_named_chunks(path, db)
@@ -43,7 +43,7 @@ def _read_named_chunks(path: Path, db: str) -> list[str]:
     if time.time() - status.st_mtime > _RECENT_S:
         return []
     text = b"".join(read_blocks(path, max(0, status.st_size - _TAIL_BYTES), status.st_size))
-    chunks = (Path(db, match[0]) for match in data_directory.CHUNK.finditer(text.decode(errors="replace")))
+    chunks = (Path(db, match[0]) for match in chunk_files.CHUNK.finditer(text.decode(errors="replace")))
     return [chunk.name for chunk in chunks if chunk.exists() and chunk.stat().st_mtime < status.st_mtime]
 
 
@@ -75,9 +75,7 @@ def diagnose_service(running: ServiceProcesses, place: Place, output: str = "", 
     with contextlib.suppress(OSError):  # nothing is known then
         reported = last_verification.read(Path(place.db)).faults
     # Only verify_data can find these, and start_empty is the way out where a repair is not possible.
-    differing = [
-        name for name, fault in reported.items() if fault.is_difference and data_directory.CHUNK.fullmatch(name)
-    ]
+    differing = [name for name, fault in reported.items() if fault.is_difference and chunk_files.CHUNK.fullmatch(name)]
     if differing:
         return [f"{os.path.join(place.db, name)} {reported[name].finding.text}" for name in differing]
     suspects = {*list_suspects(place.db, log, output), *reported}

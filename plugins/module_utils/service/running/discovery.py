@@ -30,7 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.running
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import peers
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
 
 TIMEOUT_S = readiness.ANSWER_TIMEOUT_S
 _CAS = "TrustedRootCertificatesPath"

@@ -13,6 +13,7 @@ import os
 import shlex
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     Playbook,
     Problem,
@@ -21,7 +22,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     Shell,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import CHUNK, MARK, WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import CHUNK
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import MARK
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
 

@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.running
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.cluster_options import (
         ClusterOptions,

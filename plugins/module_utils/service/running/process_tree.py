@@ -15,12 +15,13 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, keyed, layers
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, keyed
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import DEFAULT
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import mono, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import server_start
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
 
 # What the archive of the built-in manager has and nothing else.
 MANAGER_MODULE = "es_manager/__main__.py"
@@ -129,7 +130,7 @@ def read_cluster_size(pid: int) -> int | None:
     effective = start.guess_options(path)
     if effective is None:
         return None
-    if effective["ClusterSize"].source in (layers.DEFAULT, keyed.JSON):
+    if effective["ClusterSize"].source in (DEFAULT, keyed.JSON):
         traits = effective.options.traits
         others = [*keyed.list_json_folders(traits, start.home), *keyed.list_json_files(traits, start.home)]
         if any(procfs.is_later(Path(other), started) for other in others):

@@ -14,18 +14,19 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import f
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import LOG_LEVEL
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.seeds import is_same_value
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.notes import write
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import write
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
     data,
     process_tree,
     readiness,
     server_start,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place, make_place
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import OptionSet
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import (
         Definition,
@@ -254,14 +255,14 @@ class ServiceProcesses:
             return []  # the manager itself says what is wrong with it
         return [[str(executable), *entry.arguments] for entry in entries]
 
-    def list_planned_nodes(self) -> list[data.Place]:
+    def list_planned_nodes(self) -> list[Place]:
         """Return the nodes that a start brings up, and where they look for their data."""
         if self.definition.kind == "database":
-            return [data.make_place(self.effective, self.config)] if self.effective else []
+            return [make_place(self.effective, self.config)] if self.effective else []
         found = (data.read_place(command[1:], self.start.environment, self.current) for command in self.node_commands)
         return [place for place in found if place]
 
-    def places(self) -> list[data.Place]:
+    def places(self) -> list[Place]:
         """Return the nodes that have a configuration file, next to which their data directory is noted."""
         return [node for node in self.list_planned_nodes() if node.config]
 

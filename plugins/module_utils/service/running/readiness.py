@@ -29,7 +29,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.certific
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Identity
 
 ANSWER_TIMEOUT_S = 2.0

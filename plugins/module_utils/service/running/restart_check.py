@@ -14,12 +14,9 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, locations, notes
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
-    data,
-    database_summary,
-    process_tree,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import database_summary, process_tree
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.database_summary import DatabaseSummary
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
 
 FORMAT = 3
 _READABLE = (1, 2, FORMAT)  # format 2 has no mount, and format 1 no database either
@@ -88,7 +85,7 @@ def describe(now: Opened | None, size: int | None, dependants: t.Sequence[str] =
     return NodeAtStop(now.directory, size, dependants, is_restart, now.database, "" if is_restart else now.mount)
 
 
-def foresee(place: data.Place, size: int | None) -> Opened:
+def foresee(place: Place, size: int | None) -> Opened:
     """Describe what a node with these options would open."""
     if place.in_memory:
         return Opened("", size)

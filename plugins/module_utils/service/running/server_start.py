@@ -19,7 +19,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, file_text, layers
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import DEFAULT, Effective
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, OptionSet, option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import mono, procfs
 
@@ -156,7 +156,7 @@ def read_config(path: str) -> str | None:
 def _apply_former_default(effective: Effective) -> Effective:
     """Without Db, KurrentDB uses the directory of EventStoreDB if only that exists (measured on 26.0 and 26.1)."""
     setting = effective.get("Db")
-    if not setting or (setting.source, setting.value) != (layers.DEFAULT, _LAST.db):
+    if not setting or (setting.source, setting.value) != (DEFAULT, _LAST.db):
         return effective
     if os.path.isdir(_LAST.db) or not os.path.isdir(_BEFORE.db):
         return effective

@@ -11,6 +11,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election, view
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     Problem,
     ServiceError,
@@ -18,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+    checkpoints,
     data_directory,
     history_marker,
     identity,
@@ -428,7 +430,7 @@ def read_node(place: Place, **facts: t.Any) -> Node:
     # A node that never had a leader has files, and nothing in them.
     is_new = not found.writer if found else not history_marker.locate_directory_note(place.config).exists()
     if found and truncation.is_incomplete(place.db):
-        facts["corruption"] = [f"{data_directory.TRUNCATE} {truncation.INCOMPLETE}"]
+        facts["corruption"] = [f"{checkpoints.TRUNCATE} {truncation.INCOMPLETE}"]
     if found and found.unreadable:  # such a node can be held for a restore or a repair, but cannot start
         facts["corruption"] = [f"{name} cannot be read" for name in found.unreadable]
     is_half_restored = _is_half_restored(Path(place.db))
@@ -438,6 +440,4 @@ def read_node(place: Place, **facts: t.Any) -> Node:
 def _is_half_restored(db: Path) -> bool:
     """Tell whether a restore was interrupted after the old writer.chk had gone, and before the new one came."""
     tags = (path.name.removeprefix(data_directory.COPY) for path in data_directory.DataDirectory(db).list_staging())
-    return not (db / data_directory.WRITER).exists() and any(
-        (db / f"{data_directory.ASIDE}{tag}").exists() for tag in tags
-    )
+    return not (db / data_files.WRITER).exists() and any((db / f"{data_directory.ASIDE}{tag}").exists() for tag in tags)

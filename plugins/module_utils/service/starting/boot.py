@@ -7,13 +7,10 @@ A unit asks with a shell command, as it must not depend on Python; the built-in 
 
 from __future__ import annotations
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker, truncation
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
-    MARK,
-    TRUNCATE,
-    WRITER,
-    find,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import TRUNCATE
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import MARK, find
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 
 _EXCHANGED = (

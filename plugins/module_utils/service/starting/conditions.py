@@ -587,37 +587,3 @@ def _name_stop(case: StartContext, nodes: t.Iterable[Node]) -> stopping.Stop:
 def _name_members(case: StartContext, nodes: t.Iterable[Node]) -> str:
     own = case.cluster.split(node.place for node in nodes)[0] if case.cluster else []
     return ", ".join(member.name for member in own) or case.service
-
-
-__all__ = [
-    "CLUSTER_CONDITIONS",
-    "CONDITIONS",
-    "DAMAGED",
-    "DATA_CONDITIONS",
-    "EMPTY",
-    "EMPTY_HINT",
-    "RECOVER_FIRST",
-    "Cluster",
-    "HasData",
-    "Member",
-    "Node",
-    "StartContext",
-    "StartReason",
-    "Sweep",
-    "advise_refill",
-    "advise_to_empty",
-    "check_empty_nodes",
-    "check_refill",
-    "check_surplus",
-    "expects_quorum",
-    "find_cluster_refusals",
-    "find_data_faults",
-    "find_refusals",
-    "is_all_new",
-    "list_discarding",
-    "list_kept_down",
-    "list_new_voters",
-    "needs_sweep",
-    "report_corrupt_leader",
-    "report_corruption",
-]

@@ -9,6 +9,7 @@ import typing as t
 from dataclasses import dataclass, field
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, layers
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
@@ -27,7 +28,7 @@ class Place:
     in_memory: bool
     option: str
     votes: bool = True
-    effective: layers.Effective | None = field(default=None, compare=False, repr=False)
+    effective: Effective | None = field(default=None, compare=False, repr=False)
 
     @property
     def name(self) -> str:
@@ -39,7 +40,7 @@ class Place:
         return frozenset(addresses.list_known_addresses(self.effective.by_name) if self.effective else ())
 
 
-def make_place(effective: layers.Effective, config: str) -> Place:
+def make_place(effective: Effective, config: str) -> Place:
     """Return the directories in which a node with these options looks for its data."""
     db = effective["Db"]
     is_replica = "ReadOnlyReplica" in effective and effective.value("ReadOnlyReplica")

@@ -16,16 +16,18 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy, Shell
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory, history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree, server_start
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_unit, unit_start
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
 
 TAKE_OVER = Playbook("take_over")
 _EXECUTABLES = {traits.unit: traits.executable for traits in map(server_traits.traits, server_traits.SAMPLES)}
@@ -181,9 +183,9 @@ def package_of(path: str) -> str:
 # -- what a plan must not do beside them -------------------------------------------------------------------------------
 
 
-def find_forgotten_data(place: data.Place, known: t.Iterable[Service] | None = None) -> list[Problem]:
+def find_forgotten_data(place: Place, known: t.Iterable[Service] | None = None) -> list[Problem]:
     """Report the databases of stopped foreign services beside which this node would begin a new one."""
-    if place.in_memory or data.noted(place.config) or data.find(place.db, salvage=True):
+    if place.in_memory or history_marker.read_directory(place.config) or data_directory.find(place.db, salvage=True):
         return []
     stopped = [other for other in (list_services() if known is None else known) if other.pid is None]
     kept = data.read_noted_beside(place.config)  # by nodes that were taken over
@@ -191,7 +193,7 @@ def find_forgotten_data(place: data.Place, known: t.Iterable[Service] | None = N
     for other in stopped:
         if not other.directory or os.path.realpath(other.directory) in kept:
             continue
-        there = data.find(other.directory)
+        there = data_directory.find(other.directory)
         if there and there.writer > 0:
             text = (
                 f"{other.title} has a database in {there.directory}, and {place.name} would begin a new one in "

@@ -41,7 +41,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.units i
 )
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
 
 _UNITS_S = {"d": 86400, "h": 3600, "min": 60, "s": 1}
 NOTES = Path("/var/lib/eventstore.cluster")  # not below /run, so that a boot does not forget them

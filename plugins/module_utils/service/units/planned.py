@@ -9,6 +9,7 @@ import os
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import sentences
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     EventStoreError,
@@ -31,11 +32,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
     list_machine_servers,
     read_service_name,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import INDEX_MAP
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.notes import read_if_exists
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import read_if_exists
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree, server_start
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import place
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_services
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.foreign_services import Service
 
@@ -45,12 +49,12 @@ WHERE = ("Db", "Index", "MemDb")
 _PORT_PUBLISHERS = ("docker-proxy", "conmon", "rootlessport")
 
 
-def locate_data(node: NodePlan) -> data.Place:
+def locate_data(node: NodePlan) -> Place:
     """Return the directories in which a database node of the plan looks for its data."""
     options = option_set("database", VERSIONS[-1])
     given = {name: node["options"][name] for name in WHERE if name in node["options"]}
     text = document.to_text(given) if given else None
-    return data.make_place(
+    return place.make_place(
         layers.effective(options, file=text, environment=select_data_variables(node["environment"])), node["config"]
     )
 
@@ -63,7 +67,7 @@ def select_data_variables(environment: t.Mapping[str, str]) -> dict[str, str]:
     return {**found, **{referred[text]: environment[referred[text]] for text in found.values() if text in referred}}
 
 
-def check_index_left_behind(node: data.Place, before: data.Place) -> list[Problem]:
+def check_index_left_behind(node: Place, before: Place) -> list[Problem]:
     """Report an index that stays in the former directory: the node would rebuild it from the whole log."""
     old, new = (read_if_exists(Path(where.index, INDEX_MAP)) for where in (before, node))
     if old is None or old == new:
@@ -74,7 +78,7 @@ def check_index_left_behind(node: data.Place, before: data.Place) -> list[Proble
             f"the index of {node.name} would be left behind: it is in {before.index}, and Index is {node.index} now, "
             f"which has {'none' if new is None else 'another one'}. The node would rebuild it from its whole log, "
             "which can take hours",
-            f"To keep it, set Index back. {data.EMPTY_HINT}",
+            f"To keep it, set Index back. {sentences.EMPTY_HINT}",
             remedies=[Remedy("To have it moved", Playbook("move_data"))],
         )
     ]
@@ -209,7 +213,7 @@ def find_second_services(nodes: t.Sequence[NodePlan]) -> list[Problem]:
 def _was_ours(node: NodePlan) -> bool:
     """Tell whether this collection has run the node."""
     try:
-        return bool(data.noted(node["config"]))
+        return bool(history_marker.read_directory(node["config"]))
     except ServiceError:  # only root reads our directory
         return True
 

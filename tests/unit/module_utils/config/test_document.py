@@ -8,6 +8,7 @@ import yaml
 from hypothesis import assume, given
 from hypothesis import strategies as st
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import secret
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import checks, document, layers, writing
@@ -374,7 +375,7 @@ def test_secrets_are_hidden_wherever_they_stand(text):
 def test_a_secret_is_masked_where_an_alias_repeats_it():
     shown = document.mask("Note: &one hunter2\nCertificatePassword: *one\n")
     assert "hunter2" not in shown
-    assert shown.count(document.MASK) == 2
+    assert shown.count(secret.MASK) == 2
 
 
 def test_the_rest_of_a_section_is_shown():

@@ -9,6 +9,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import checks, commands, layers
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicious_values import (
     describe_suspicious_values,
@@ -19,7 +20,7 @@ SEEDS = "GossipSeed: ['10.0.0.1:30777']\n"
 MEMBER = f"ClusterSize: 3\nDiscoverViaDns: false\n{SEEDS}"
 
 
-def read(text: str, version: str = "3.4.0", kind: str = "database") -> layers.Effective:
+def read(text: str, version: str = "3.4.0", kind: str = "database") -> Effective:
     return layers.effective(option_set(kind, version), file=text, checked=False)
 
 

@@ -8,10 +8,10 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import DEFAULT
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import (
     COMMAND_LINE,
     CONFIG_FILE,
-    DEFAULT,
     ENVIRONMENT,
     effective,
 )

@@ -16,7 +16,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import DEFAULT, Refused
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import DEFAULT, Refused
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 
 ALL = json.loads((Path(__file__).parents[2] / "fixtures/config/starts.json").read_text(encoding="utf-8"))

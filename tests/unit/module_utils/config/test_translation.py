@@ -6,7 +6,8 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import checks
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Refused, effective
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Refused
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import effective
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.translation import translate_options
 

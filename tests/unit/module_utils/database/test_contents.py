@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import contents
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import contents, data_directory
 from tests.doubles.corruption import point
 from tests.doubles.database import TABLE, complete, header
 
@@ -136,7 +136,7 @@ def test_tables_are_those_that_the_map_names() -> None:
 0,0,e41ccbe8-641d-4e2e-86f5-eb3edbebe78d
 0,1,fc62bc0f-d819-445b-90ed-6190e6c67ab0
 """
-    assert contents.find_table_names(text) == [
+    assert data_directory.find_table_names(text) == [
         "e41ccbe8-641d-4e2e-86f5-eb3edbebe78d",
         "fc62bc0f-d819-445b-90ed-6190e6c67ab0",
     ]

@@ -15,21 +15,23 @@ from unittest import mock
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import move_data
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
 from ansible_collections.eventstore.cluster.plugins.modules import es_move_data
 from tests.doubles.database import TABLE, Database, back_up, make_fault
 
 
-def place(db: Path, index: Path | None = None) -> data.Place:
-    return data.Place(str(db.parent / "database.yaml"), str(db), str(index or db / "index"), False, "Db")
+def place(db: Path, index: Path | None = None) -> Place:
+    return Place(str(db.parent / "database.yaml"), str(db), str(index or db / "index"), False, "Db")
 
 
 def files(directory: Path) -> dict[str, bytes]:
-    found = (path for path in directory.rglob("*") if path.is_file() and path.name != move_data.FORMER)
+    found = (path for path in directory.rglob("*") if path.is_file() and path.name != data_directory.FORMER)
     return {str(path.relative_to(directory)): path.read_bytes() for path in found}
 
 
@@ -65,11 +67,11 @@ def test_most_is_copied_while_the_node_runs_and_the_rest_when_it_has_stopped(tmp
         assert set(files(new)) == {"chunk-000000.000000", "chunk-000001.000000", f"index/{TABLE}"}
         old.write(700)
         old.scavenge(0)
-        assert data.find(str(new)) is not None
+        assert data_directory.find(str(new)) is not None
     assert mover.check_and_measure() < 7000
     mover.copy()
     assert files(new) == files(old.path)
-    assert (new / move_data.FORMER).read_text() == f"{old.path}\n"
+    assert (new / data_directory.FORMER).read_text() == f"{old.path}\n"
 
 
 def test_what_the_node_has_written_after_a_killed_run_is_not_lost(tmp_path: Path, old: Database) -> None:
@@ -274,8 +276,8 @@ def new(tmp_path: Path) -> Path:
     return tmp_path / "new"
 
 
-def locate(db: Path, index: Path | None = None, *, in_memory: bool = False) -> data.Place:
-    return data.Place(str(db.parent / "database.yaml"), str(db), str(index or db / "index"), in_memory, "Db")
+def locate(db: Path, index: Path | None = None, *, in_memory: bool = False) -> Place:
+    return Place(str(db.parent / "database.yaml"), str(db), str(index or db / "index"), in_memory, "Db")
 
 
 def move(old: Database, db: Path, index: Path | None = None) -> None:

@@ -387,21 +387,3 @@ def _choose_base(sources: t.Iterable[Source], donor: Log, point: Point, cut: int
         if last and base.log.end <= cut and (last.time if point.is_time else last.position) < point.value:
             return base
     return None
-
-
-__all__ = [
-    "PROPOSAL",
-    "Candidate",
-    "CutFacts",
-    "Offer",
-    "Progress",
-    "SourceLog",
-    "Survey",
-    "describe_kept",
-    "find_last_client_event",
-    "find_records_end",
-    "has_other_last_record",
-    "list_bases",
-    "list_candidates",
-    "survey",
-]

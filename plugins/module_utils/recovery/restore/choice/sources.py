@@ -11,6 +11,7 @@ import typing as t
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
     data_directory,
@@ -79,9 +80,9 @@ def list_node_sources(data: t.Iterable[str]) -> list[Source]:
     """List the set-aside and current logs in these data directories."""
     sources = []
     for db in map(Path, data):
-        with_log = [aside for aside in list_asides(db) if (aside / data_directory.WRITER).exists()]
+        with_log = [aside for aside in list_asides(db) if (aside / data_files.WRITER).exists()]
         sources += [Source(ASIDE, str(aside), aside, _read_aside_history(db, aside)) for aside in with_log]
-        if (db / data_directory.WRITER).exists():
+        if (db / data_files.WRITER).exists():
             sources.append(Source(NODE, str(db), db, _read_node_history(db)))
     return sources
 
@@ -99,7 +100,7 @@ def _read_node_history(db: Path) -> History:
 def _read_aside_history(db: Path, aside: Path) -> History:
     """Read the history of a set-aside log. A restore that was killed may have moved writer.chk, but not the marker."""
     staging = db / aside.name.replace(data_directory.ASIDE, data_directory.COPY)
-    is_half_moved = os.path.isdir(staging) and not os.path.exists(db / data_directory.WRITER)
+    is_half_moved = os.path.isdir(staging) and not os.path.exists(db / data_files.WRITER)
     if_unmarked = history_marker.read_history(db, if_unmarked=ORIGINAL_HISTORY) if is_half_moved else ORIGINAL_HISTORY
     return history_marker.read_history(aside, if_unmarked=if_unmarked)
 

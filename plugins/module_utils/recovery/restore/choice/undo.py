@@ -11,6 +11,7 @@ import collections
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     Again,
     EventStoreError,
@@ -81,7 +82,7 @@ def _find_replaced_log(db: Path, sources: t.Iterable[Source], history: str) -> s
     """
     histories = {source.directory: source.history.name for source in sources}
     for directory in reversed(list_asides(db)):
-        is_of_repair = directory not in histories and (directory / f"{data_directory.WRITER}~").exists()
+        is_of_repair = directory not in histories and (directory / f"{data_files.WRITER}~").exists()
         is_renamed = read_time(directory.name.removeprefix(data_directory.ASIDE)) is None
         if not (is_renamed or is_of_repair) and histories.get(directory) != history:
             return str(directory) if directory in histories else ""

@@ -15,6 +15,7 @@ import typing as t
 import zlib
 from dataclasses import dataclass, field, replace
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     EventStoreError,
     FormatError,
@@ -22,6 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
     backup_manifest,
+    chunk_files,
     data_directory,
     disk,
     history_marker,
@@ -29,8 +31,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     old_index,
     scavenge_safety,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import read_checkpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import (
+    CHASER,
+    EPOCH,
+    TRUNCATE,
+    read_checkpoint,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import PROPOSAL
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_second
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
@@ -41,10 +49,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
     source_node,
     store,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import (
-    PROPOSAL,
-    describe_kept,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import describe_kept
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.source_choice import REFUSED
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import (
     BACKUP,
@@ -114,7 +119,7 @@ class Blueprint:
     @property
     def position(self) -> int:
         """The position at which the restored log ends."""
-        return self.checkpoints[data_directory.WRITER]
+        return self.checkpoints[data_files.WRITER]
 
     @property
     def is_whole_backup(self) -> bool:
@@ -177,10 +182,10 @@ def _describe_backup_files(backup: backup_manifest.Backup) -> Blueprint:
     """Return the blueprint of a backup from its manifest; raise ServiceError if a checkpoint file is corrupt."""
     origin = backup.database or store.identify(backup.path, backup.position)
     found = Blueprint(backup.name, backup.cluster, backup.version, origin, {}, keys=keys.find_needed(backup))
-    last_chunk = max(key for key in backup.files if data_directory.CHUNK.search(key))
+    last_chunk = max(key for key in backup.files if chunk_files.CHUNK.search(key))
     for key, file in backup.files.items():
         if key.endswith(".chk") and file.size == 8:
-            if not node_copy.is_sound(backup.path / key, file):
+            if not disk.is_sound(backup.path / key, file):
                 raise node_copy.report_damage(key, backup.path)
             name = FileKey.parse(key).name
             found.checkpoints[name] = read_checkpoint(backup.path / DB, name) or 0
@@ -266,13 +271,13 @@ def _list_checkpoints(log: Log, cut: int, proposal: int) -> dict[str, int]:
     """Return the checkpoints of a log that ends at a cut, by file name. A negative ``proposal`` gives no such file."""
     epoch = log.find_epoch(cut)  # an older one would let a number be used twice
     positions = {
-        data_directory.CHASER: cut,
-        data_directory.EPOCH: epoch.position if epoch else -1,
-        data_directory.TRUNCATE: -1,
+        CHASER: cut,
+        EPOCH: epoch.position if epoch else -1,
+        TRUNCATE: -1,
     }
     if proposal >= 0:
         positions = {PROPOSAL: proposal, **positions}
-    return {**positions, data_directory.WRITER: cut}
+    return {**positions, data_files.WRITER: cut}
 
 
 def _still_gives_cut(offer: Offer, base: Source | None, donor: Source) -> bool:
@@ -298,11 +303,11 @@ def _add_index(found: Blueprint, backup: backup_manifest.Backup) -> None:
         return
     found.index_formats = old_index.read_formats(backup.path / INDEX)
     try:
-        with node_copy.detect_damage(backup.path):
+        with disk.detect_damage(backup.path):
             found.pieces |= {
                 key: _describe_backup_file(backup, key) for key in backup.files if FileKey.parse(key).is_index
             }
-    except node_copy.Corrupt as error:  # the node rebuilds its index
+    except disk.Corrupt as error:  # the node rebuilds its index
         node_copy.note_failure(backup.path, [str(FileKey(INDEX, error.path.name))])
     else:
         found.indexed = index_rewind.read_reach(backup.path / INDEX)

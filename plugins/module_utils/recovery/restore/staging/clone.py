@@ -26,6 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.u
     Users,
     Wanted,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     Again,
     FormatError,
@@ -112,7 +113,7 @@ def make(
         node_copy.require_space(backups.path, source.size)
         trial_start.fill(scratch, source, owner)
         changes = _run_node(scratch, source, software, access, timeout_s)
-        node_copy.fill(backups, new, str(scratch / node_copy.DB), str(scratch / node_copy.INDEX), source, lambda: None)
+        node_copy.fill(backups, new, str(scratch / DB), str(scratch / INDEX), source, lambda: None)
     return new, changes
 
 
@@ -138,7 +139,7 @@ def make_from_draft(
             changes = _run_node(scratch, source, software, access, timeout_s)
             positions = _read_checkpoints(scratch / DB)
             found.record(exchange.Journal(new.name))  # first, so that a changed chunk never passes for the draft's
-            pieces = _take_end_of_log(scratch, found, positions[data_directory.WRITER])
+            pieces = _take_end_of_log(scratch, found, positions[data_files.WRITER])
         index = _describe_index(found.staging[INDEX])
         indexed = index_rewind.read_reach(found.staging[INDEX]) if index else 0
     made = dataclasses.replace(draft, name=new.name, cluster=cluster, version=software.version, checkpoints=positions)

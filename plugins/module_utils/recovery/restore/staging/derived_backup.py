@@ -15,12 +15,8 @@ import typing as t
 import zlib
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    backup_manifest,
-    checkpoints,
-    data_directory,
-    disk,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, checkpoints, disk
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store
@@ -66,7 +62,7 @@ def remove_cuts(backups: store.Store, target: str, *, check: bool) -> list[str]:
 
 def _write_blueprint(wanted: Blueprint, new: backup_manifest.Backup, donor: Source) -> None:
     """Create the planned files in the directory of a new backup, and list them in its manifest."""
-    new.version, new.epoch = wanted.version, wanted.checkpoints[data_directory.EPOCH]
+    new.version, new.epoch = wanted.version, wanted.checkpoints[checkpoints.EPOCH]
     if donor.kind != BACKUP:
         copies = (piece for piece in wanted.pieces.values() if not piece.is_from_backup)
         node_copy.require_space(new.path, sum(piece.size for piece in copies))
@@ -111,7 +107,7 @@ def _copy_chunk(piece: Piece, target: Path) -> disk.File:
 def _write_checkpoint(target: Path, position: int, donor: Source) -> disk.File:
     """Write a checkpoint of the new backup with the same owner as the source's, so that a trial node can read it."""
     content = checkpoints.encode(position)
-    disk.copy_file(donor.directory / data_directory.WRITER, target, 0)
+    disk.copy_file(donor.directory / data_files.WRITER, target, 0)
     with open(target, "r+b") as stream:
         stream.write(content)
         stream.flush()

@@ -195,7 +195,7 @@ def _find_shared_end_despite_damage(database: _Database, similar: t.Mapping[str,
 
 def sample_files(directories: DataDirectories, sizes: t.Container[int], corrupt: t.Container[int]) -> t.Iterator[Piece]:
     """Describe the chunks and index files that have one of these sizes, except those with a ``corrupt`` inode."""
-    for part, pattern in ((DB, data_directory.CHUNK), (INDEX, data_directory.INDEX_FILE)):
+    for part, pattern in ((DB, chunk_files.CHUNK), (INDEX, data_directory.INDEX_FILE)):
         directory = directories[part]
         if not directory.is_dir():
             continue
@@ -258,7 +258,7 @@ def _map_chunk_starts(blueprint: Blueprint, log: Log) -> dict[int, str]:
     keys_by_start = {}
     for key in blueprint.pieces:
         name = FileKey.parse(key).name
-        if data_directory.CHUNK.fullmatch(name):
+        if chunk_files.CHUNK.fullmatch(name):
             keys_by_start[chunk_files.parse_number(name) * log.chunks[0].chunk_size] = key
     return keys_by_start
 

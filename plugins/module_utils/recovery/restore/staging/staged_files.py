@@ -15,7 +15,7 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files, meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.explanations import explain_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
@@ -192,7 +192,7 @@ class Stager:
             found.record(found.journal._replace(history=history, discards_index=discards_index))
             return result
         with found.open() as staging:
-            LOCAL.remove_notes(staging[DB], [data_directory.WRITER])
+            LOCAL.remove_notes(staging[DB], [data_files.WRITER])
             if _is_stale(found):
                 found.remove_links()
             if found.journal.purpose != self._blueprint.name:  # the draft's last chunk has the right name and size
@@ -316,7 +316,7 @@ class Stager:
             piece = delta.pieces.get(key)
             exchange.hand_over(_locate(staging, key), db, piece.size if piece and piece.used < piece.size else 0)
         for name, value in blueprint.checkpoints.items():
-            if name != data_directory.WRITER:
+            if name != data_files.WRITER:
                 LOCAL.write(staging[DB] / name, checkpoints.encode(value), like=db)
                 coming.add(f"{DB}/{name}")
         if not self._verify and _stage_known_corruption(self._data_dirs, staging):

@@ -595,6 +595,3 @@ class RestoreCoordinator:
     def _run_es_cut(self, step: str, **options: object) -> Result:
         """Run a step of the module es_cut, which reads the logs and backups of this host."""
         return self._run.run_module("es_cut", {**self._cut_options, "step": step, **options})
-
-
-__all__ = ["CORRUPT", "EXECUTING_STEPS", "PLANNING_STEPS", "Observations", "RestoreCoordinator", "Transfers"]

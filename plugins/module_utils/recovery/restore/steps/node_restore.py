@@ -9,6 +9,7 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election, query, view
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     SEE_STATUS,
     EventStoreError,
@@ -126,7 +127,7 @@ class Target(t.NamedTuple):
 
 def open_target(given: t.Mapping[str, t.Any]) -> Target:
     """Return the node to restore and this host's backups, from the arguments of the module es_restore."""
-    params = {**given, "index": given["index"] or os.path.join(given["data"], node_copy.INDEX)}
+    params = {**given, "index": given["index"] or os.path.join(given["data"], move_aside.INDEX)}
     return Target(params, store.Store(params["path"], params["cluster"]["name"]), LocalNode(params))
 
 
@@ -158,7 +159,7 @@ def _reach_state(target: Target, *, check: bool) -> dict[str, t.Any]:
     require_readable(backup, params["version"])
     leave_out_misread_index(backup, params["version"], disk)
     full_copy.look(target.data_dirs, backup, disk)
-    warnings = _check_backup(target, backup, keys.find_needed(backup) if (backup.path / node_copy.DB).is_dir() else {})
+    warnings = _check_backup(target, backup, keys.find_needed(backup) if (backup.path / move_aside.DB).is_dir() else {})
     return {
         "position": backup.position,
         "size": backup.size,
@@ -189,7 +190,7 @@ def _check_backup(target: Target, backup: backup_manifest.Backup, needed: keys.K
     if target.params["config"] and needed:
         settings = target.node.read_settings()
         warnings += keys.require_keys(backup.name, needed, settings, lambda: target.node.read_keys(settings))
-    if chunks := [key for key in backup.corrupt if key.startswith(node_copy.DB)]:
+    if chunks := [key for key in backup.corrupt if key.startswith(move_aside.DB)]:
         warnings.append(
             f"When the backup was made, {gate.list_names(chunks)} was corrupt or differed from other nodes, so "
             "restored events may be wrong. Use a backup of another node if there is one"
@@ -242,7 +243,7 @@ def _remove_empty_old_data(target: Target, *, check: bool) -> dict[str, t.Any]:
     """DELETE the newest before-restore-TIME if it has no data. Say whether a backup of ``room_for`` bytes fits."""
     emptied = _find_empty_old_data(target)
     if emptied and not check:
-        with LOCAL.lock(target.data_dirs[node_copy.DB], move_aside.BUSY):
+        with LOCAL.lock(target.data_dirs[move_aside.DB], move_aside.BUSY):
             for directory in emptied:
                 gate.remove_database(directory)
     size = target.params["delta"].get("room_for")
@@ -253,12 +254,14 @@ def _find_empty_old_data(target: Target) -> list[Path]:
     """Return the directories of the newest set-aside data if these were deleted, or if the node had none."""
     # A directory that an operator has named may hold anything.
     asides = [
-        path for path in list_asides(target.data_dirs[node_copy.DB]) if data_directory.is_known_directory(path.name)
+        path for path in list_asides(target.data_dirs[move_aside.DB]) if data_directory.is_known_directory(path.name)
     ]
     if not asides or exchange.find_all(target.data_dirs):  # to an exchange, they show that it has begun
         return []
     parts = move_aside.locate_subdirectories(target.data_dirs, asides[-1].name)
-    found = [path for path in (parts[node_copy.INDEX], parts[node_copy.DB]) if path.is_dir() and not path.is_symlink()]
+    found = [
+        path for path in (parts[move_aside.INDEX], parts[move_aside.DB]) if path.is_dir() and not path.is_symlink()
+    ]
     for directory in found:
         if not all(_is_useless_alone(path.name) for path in directory.iterdir()):
             return []
@@ -315,7 +318,7 @@ def _run_playbook_step(target: Target, *, check: bool) -> dict[str, t.Any]:
     if check:
         cost = stager.measure()
         if not wanted.stored:  # the repository's manifests lack the headers of the chunks
-            chunks = (piece for key, piece in wanted.pieces.items() if key.startswith(node_copy.DB))
+            chunks = (piece for key, piece in wanted.pieces.items() if key.startswith(move_aside.DB))
             cost["unindexed"] = pieces.count_bytes_after(chunks, cost["indexed"])
         open_files.require_enough(cost["chunks"], params["version"], delta["service"])
         return {"changed": True, "cost": cost, **warnings}
@@ -374,7 +377,7 @@ def _replace_with_staged_files(target: Target) -> dict[str, t.Any]:
                 is_ours = journal.purpose == params["backup"]
             if is_ours:
                 directories = found.staging if found.is_sealed else found.data_dirs
-                position = checkpoints.read_checkpoint(directories[node_copy.DB], data_directory.WRITER) or 0
+                position = checkpoints.read_checkpoint(directories[move_aside.DB], data_files.WRITER) or 0
                 require_stopped(target, position)
                 aside = replace_data(found, params, LOCAL)
                 return {"position": position, "previous": aside if data_directory.find(aside, salvage=True) else ""}
@@ -422,7 +425,7 @@ def _find_staged_backup(target: Target, backup: backup_manifest.Backup) -> excha
     db = target.params["data"]
     for found in _list_complete_exchanges(target):
         is_unmarked = found.has_arrived and not history_marker.read_mark(db) and bool(target.params["history"])
-        is_untouched = is_unmarked and checkpoints.read_checkpoint(Path(db), data_directory.WRITER) == backup.position
+        is_untouched = is_unmarked and checkpoints.read_checkpoint(Path(db), data_files.WRITER) == backup.position
         if found.journal.purpose == backup.name and (found.is_sealed or is_untouched):
             return found
     return None
@@ -440,7 +443,7 @@ def _stage_local_backup(target: Target, backup: backup_manifest.Backup) -> excha
             target.data_dirs, wanted, is_local=True, verify=True, version=target.params["version"]
         )
         for key in stager.stage(target.params["history"] or "")["missing"]:
-            if key.startswith(node_copy.DB):
+            if key.startswith(move_aside.DB):
                 raise node_copy.report_damage(key, backup.path)
     return exchange.find_all(target.data_dirs)[-1]
 
@@ -461,7 +464,7 @@ def replace_data(found: exchange.Exchange, params: t.Mapping[str, t.Any], disk: 
     mark = history_marker.read_mark(db)
     _record_unfinished_restore(params, disk)
     is_unmarked = not mark or mark.history == identity.ANY_HISTORY
-    if name and not found.has_begun and is_unmarked and data.find(db, salvage=True):
+    if name and not found.has_begun and is_unmarked and data_directory.find(db, salvage=True):
         # If the operator copies the old data back, this mark replaces the new one.
         history_marker.record(config, db, history_marker.make_mark(identity.ORIGINAL, params["version"]))
         disk.flush()
@@ -469,13 +472,13 @@ def replace_data(found: exchange.Exchange, params: t.Mapping[str, t.Any], disk: 
         staged_files.keep_filter(found)
         found.swap()
     if disk.is_local and found.journal.discards_index:
-        staged_files.delete_old(found, node_copy.INDEX)
+        staged_files.delete_old(found, move_aside.INDEX)
     if name:
         if disk.is_local and backup_manifest.BackupName.parse(RestoreName.parse(name).backup).is_imported:
             scavenge_note.note_import(Path(db))
         mark = history_marker.make_mark(name, params["version"])
         if params["outvote"]:
-            _raise_proposal(db, _read_proposal(str(found.aside[node_copy.DB]), disk), disk)
+            _raise_proposal(db, _read_proposal(str(found.aside[move_aside.DB]), disk), disk)
     elif config:  # the node gets its log from the others, so its history stays
         mark = mark or next(iter(history_marker.read_noted(config)), None)
     if mark:
@@ -483,7 +486,7 @@ def replace_data(found: exchange.Exchange, params: t.Mapping[str, t.Any], disk: 
         history_marker.record(config, db, mark)
         disk.flush()
     found.drop()  # last, so that the next run knows whose data these are while they have no mark
-    return str(found.aside[node_copy.DB])
+    return str(found.aside[move_aside.DB])
 
 
 def _read_proposal(db: str, disk: Disk) -> int | None:

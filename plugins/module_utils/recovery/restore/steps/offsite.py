@@ -43,6 +43,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
     has_intact_copy,
     refuse_early_end,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_reader import (
+    Description,
+)
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point
@@ -200,7 +203,7 @@ class Offsite:
         """Find what the repository has at and before the point. The module parses it from the typed text."""
         return self._run.call(stored_task.find_stored_point, self._repository, str(self._request.until))
 
-    def describe(self, name: str) -> stored_task.Description:
+    def describe(self, name: str) -> Description:
         """List the files of a backup or a log of the repository, and read its last event."""
         return self._run.call(stored_task.describe_stored, self._repository, name)
 

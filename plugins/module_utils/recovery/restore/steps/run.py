@@ -326,6 +326,3 @@ def _report_wrong_order(problem: str) -> ServiceError:
     """Return the error for a playbook that runs the steps of a restore in the wrong order."""
     remedy = Remedy("To plan the restore from its first step", Again())
     return ServiceError(f"this run {problem}", where="es_restore_step", remedies=[remedy])
-
-
-__all__ = ["CONTROLLER", "REPOSITORY", "Comparison", "HostReport", "RestoreRun", "record_staged_clone"]

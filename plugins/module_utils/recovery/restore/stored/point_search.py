@@ -44,9 +44,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_files import CORRUPT
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_logs import suggest_name
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_reader import (
+    Description,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_task import (
     AroundPoint,
-    Description,
     FoundPoint,
 )
 

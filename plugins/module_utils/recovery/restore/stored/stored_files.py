@@ -17,12 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     ServiceError,
     StorageError,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    chunk_files,
-    data_directory,
-    exchange,
-    gate,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files, exchange, gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import HEADER_BYTES
@@ -224,7 +219,7 @@ class StoredFiles:
 
 def find_last_chunk(manifest: Manifest) -> str:
     """Return the key of the chunk in which the log of a backup ends."""
-    return max(key for key in manifest.backup.files if data_directory.CHUNK.search(key))
+    return max(key for key in manifest.backup.files if chunk_files.CHUNK.search(key))
 
 
 def _split(segments: t.Iterable[Segment]) -> t.Iterator[list[Segment]]:

@@ -9,6 +9,7 @@ import dataclasses
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     CorruptionError,
     FormatError,
@@ -193,11 +194,11 @@ class StoredReader:
         names = [FileKey.parse(key).name for key in keys]
         found = {name: checkpoints.read_checkpoint(db, name) or 0 for name in names}
         if self.log.segments:
-            found[data_directory.WRITER] = found[data_directory.CHASER] = self.log.end
-            found[data_directory.TRUNCATE] = -1
+            found[data_files.WRITER] = found[checkpoints.CHASER] = self.log.end
+            found[checkpoints.TRUNCATE] = -1
             # The first segment of an epoch may only complete the chunk into which its record did not fit.
             begun = [each.epoch_position for each in self.log.segments if each.epoch_position < self.log.end]
-            found[data_directory.EPOCH] = max(begun, default=self._backup.epoch)
+            found[checkpoints.EPOCH] = max(begun, default=self._backup.epoch)
         if data_directory.PROPOSAL in found:
             found[data_directory.PROPOSAL] = max(found[data_directory.PROPOSAL], self._highest_epoch)
         for name, position in found.items():
@@ -214,7 +215,7 @@ class StoredReader:
 
     def _download_chunks(self, db: Path, count: int | None) -> None:
         """Download those of the last ``count`` chunks, for None of all, that a directory lacks."""
-        keys = sorted(key for key in self.list_pieces() if data_directory.CHUNK.search(key))
+        keys = sorted(key for key in self.list_pieces() if chunk_files.CHUNK.search(key))
         lacking = [key for key in keys[-(count or 0) :] if not (db / FileKey.parse(key).name).exists()]
         if lost := self.files.fetch(lacking, {DB: db}):
             raise self.report_lost(lost)

@@ -13,6 +13,7 @@ import typing as t
 import zlib
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     Again,
     CorruptionError,
@@ -27,7 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
     backup_manifest,
-    data_directory,
+    checkpoints,
     disk,
     emptiness,
 )
@@ -45,7 +46,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.po
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import download as local_download
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import mounts, node_copy, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import lookup, mounts, node_copy, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     competition,
     rclone,
@@ -249,14 +250,14 @@ def _suggest_restores(problem: Problem, cluster: str, as_of: str = "") -> Proble
         if isinstance(again := remedy.commands[0], Again):
             restore = build_restore(again.variables, cluster, as_of=as_of)
             remedies.append(Remedy(remedy.purpose, restore, discards=remedy.discards))
-    if problem.code == standing.CONTESTED:
+    if problem.code == lookup.CONTESTED:
         remedies.append(standing.suggest_claim(cluster))
     return Problem(problem.code, problem.text, "", remedies=remedies).facts()
 
 
 def _advise_running_cluster(problem: Problem, cluster: str) -> ProblemFacts:
     """Return a refusal of a restore as playbook status shows it. The nodes still have what the repository lacks."""
-    if problem.code == standing.CONTESTED:
+    if problem.code == lookup.CONTESTED:
         return _suggest_restores(problem, cluster)
     hint = ""
     if problem.code == "backup-unknown":  # a new backup does not rule out that of an earlier database
@@ -300,7 +301,7 @@ def check_protection(params: Params) -> Result:
     """
     db, deadline = Path(params["data"][0]), time.monotonic() + CHECK_S
     found: Result = {"problem": None, "at_risk_s": None, "backup_age_s": None, "is_empty": emptiness.is_empty(db)}
-    found["lacks_log"] = not (db / data_directory.WRITER).exists()
+    found["lacks_log"] = not (db / data_files.WRITER).exists()
 
     def give_up_when_late() -> None:
         """Keep storage that hangs from holding up the report on the cluster."""
@@ -568,29 +569,7 @@ def _write_backup(reader: StoredReader, name: str, directory: Path) -> None:
     if reader.log.segments:
         named = BackupName.parse(name)
         backup = dataclasses.replace(backup, time=named.time, node=named.node, position=reader.log.end, event="")
-        backup.epoch, backup.is_empty = positions[data_directory.EPOCH], emptiness.is_empty(parts[DB])
+        backup.epoch, backup.is_empty = positions[checkpoints.EPOCH], emptiness.is_empty(parts[DB])
         # It may be a competing log, and has the history of its backup. So it must not pass for the copy of a node.
         backup.cut_of = original.name
     (directory / backup_manifest.MANIFEST).write_text(backup.to_text(), "utf-8")
-
-
-__all__ = [
-    "CHECK_S",
-    "AroundPoint",
-    "Description",
-    "FoundPoint",
-    "Latest",
-    "check_protection",
-    "check_stored",
-    "describe_latest",
-    "describe_log",
-    "describe_stored",
-    "find_stored_point",
-    "list_stored",
-    "look_around",
-    "open_log",
-    "open_repository",
-    "receive",
-    "receive_from",
-    "require_latest",
-]

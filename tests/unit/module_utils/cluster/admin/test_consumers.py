@@ -23,7 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.g
     Name,
     parse_group,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import ADVICE
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.advice_generated import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError, Problem, ServiceError
 from tests.doubles.waited_time import WaitedTime
 

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import discovery
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import peers
 
 
@@ -35,9 +36,9 @@ def test_systemd_resolved_is_blamed_only_for_names_that_it_withholds(
     if domains is not None:
         peers.UPSTREAM_SERVERS.write_text("nameserver 192.0.2.1\nnameserver 192.0.2.2\nnameserver 192.0.2.1\n")
     machine: t.Any = {"dns": {"name": name, "addresses": [], "nameservers": []}, "peers": {"b": [f"{name}:2113"]}}
-    (of_windows,) = peers.check_cluster_dns(machine | {"platform": "windows"}, peers.resolve)
+    (of_windows,) = peers.check_cluster_dns(machine | {"platform": "windows"}, discovery.resolve)
     assert not of_windows.remedies
-    (of_cluster,) = peers.check_cluster_dns(machine | {"platform": "linux"}, peers.resolve)
+    (of_cluster,) = peers.check_cluster_dns(machine | {"platform": "linux"}, discovery.resolve)
     (of_peer,) = peers.check_peer_names(machine, peers.resolve_peer_names(machine))
     for problem in (of_cluster, of_peer):
         assert ("'DNS=192.0.2.1 192.0.2.2' 'Domains=~corp.local'" in problem.hint) is is_withheld

@@ -11,6 +11,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.filter.es_deployed_plan import es_deployed_plan
 from ansible_collections.eventstore.cluster.plugins.filter.es_machine_problems import es_machine_problems
 from ansible_collections.eventstore.cluster.plugins.filter.es_pending_changes import es_pending_changes
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks import table
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed import changes, roles
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.describe import (
@@ -441,18 +442,18 @@ SURPLUS = {"options": {"UnsafeAllowSurplusNodes": True}}
         ([{"index": "/old"}], [changes.DIRECTORY], "has Index /old", "move_data"),
         ([{"log": "/old"}], [changes.LOG], "has Log /old", "site"),
         ([OTHER_FILE], [changes.CONFIG], "has the file", "site"),
-        ([{"role": "read_only"}], [changes.ROLE], "has the role", "promote"),
-        ([OTHER_PORT], [changes.PORT], "has NodePort 2213", "stop site"),
+        ([{"role": "read_only"}], [table.ROLE], "has the role", "promote"),
+        ([OTHER_PORT], [table.PORT], "has NodePort 2213", "stop site"),
         ([{"options": {"ReplicationIp": "10.0.0.9"}}], [changes.ADDRESS], "has ReplicationIp", "stop site"),
-        ([{"address": "10.0.0.1:443"}], [changes.PORT], "address for clients", "site"),
+        ([{"address": "10.0.0.1:443"}], [table.PORT], "address for clients", "site"),
         ([{**SURPLUS, "address": "10.0.0.9:2113"}], [changes.OPTION, changes.ADDRESS], "address for clients", "site"),
         (
             [{**OTHER_PORT, "options": {**SURPLUS["options"], "NodePort": 2213}}],
-            [changes.PORT, changes.OPTION],
+            [table.PORT, changes.OPTION],
             "has ",
             "stop site",
         ),
-        ([UNREADABLE], [changes.UNKNOWN], "its file is missing", "stop site"),
+        ([UNREADABLE], [table.UNKNOWN], "its file is missing", "stop site"),
         ([{"is_ours": False}], [changes.NEW], "is not deployed", "scale site"),
         ([FORMER], [changes.NEW, changes.NAME], "has database in its place", ""),
         ([{}, {**FORMER, "starts_at_boot": False}], [changes.DROPPED], "former runs", ""),
@@ -513,7 +514,7 @@ def test_an_unreadable_plan_of_a_host_is_unknown_and_nothing_else() -> None:
     machine = plan_with()["hosts"]["es1"]
     node = {**machine["nodes"][0], "environment": {"KURRENTDB_CLUSTER_SIZE": "many"}}
     given = {**machine, "nodes": [node]}, record_of(MODERN), MODERN
-    assert [found.kind for found in changes.compare_machine("es1", *given)] == [changes.UNKNOWN]
+    assert [found.kind for found in changes.compare_machine("es1", *given)] == [table.UNKNOWN]
     assert [*changes.list_undeployed_options(*given), *changes.report_other_addresses(*given)] == []
 
 

@@ -9,7 +9,8 @@ import typing as t
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed import changes, roles
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks import table
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed import roles
 from tests.unit.module_utils.deploy.deployed.test_changes import HOSTS, MODERN, change, gossip_of
 
 NODE = {"name": "database", "is_ours": True, "starts_at_boot": True, "database": "one", "epoch": 500, "log_end": 900}
@@ -20,7 +21,7 @@ NO_LEADER = {"master": None, "has_quorum": False}
 @pytest.fixture(autouse=True)
 def _pending(monkeypatch: pytest.MonkeyPatch) -> None:
     """Skip the comparison of all options, which test_changes.py covers."""
-    found = types.SimpleNamespace(kind=changes.ROLE, host="es1", server="database", text="has another role")
+    found = types.SimpleNamespace(kind=table.ROLE, host="es1", server="database", text="has another role")
     monkeypatch.setattr(roles, "find_changes", lambda _plan, _looks: [found])
 
 

@@ -12,6 +12,7 @@ from unittest.mock import Mock
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import disk
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, lookup, store
 from tests.doubles.database import back_up
@@ -19,7 +20,7 @@ from tests.unit.module_utils.recovery.repository.test_shipper import begin_log, 
 
 
 def add(backups: store.Store, time: str, **fields: object) -> None:
-    made = Backup("orders", "es1", "26.1.0", time, files={"db/writer.chk": store.File(9, 8, 0)})
+    made = Backup("orders", "es1", "26.1.0", time, files={"db/writer.chk": disk.File(9, 8, 0)})
     (backups.path / made.name).mkdir(parents=True)
     (backups.path / made.name / "backup.json").write_text(json.dumps({**json.loads(made.to_text()), **fields}))
 

@@ -207,8 +207,8 @@ def test_real_files_pass_and_fail_with_any_flipped_bit(tmp_path: Path, server: s
     for path in map(made.path.joinpath, whole):
         size = path.stat().st_size
         flip(path, seed.randrange(size))
-        with pytest.raises(node_copy.Corrupt):
-            node_copy.copy_file(path, tmp_path / path.name, size)
+        with pytest.raises(disk.Corrupt):
+            disk.copy_file(path, tmp_path / path.name, size)
         assert (tmp_path / path.name).stat().st_size < size
 
 

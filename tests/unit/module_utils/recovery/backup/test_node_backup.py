@@ -238,7 +238,7 @@ def test_a_chunk_that_is_missing_for_a_moment_is_waited_for(host: Host) -> None:
 
 
 def test_an_unreadable_file_fails_the_backup(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(node_copy.Copier, "fill", Mock(side_effect=node_copy.Corrupt(host.db)))
+    monkeypatch.setattr(node_copy.Copier, "fill", Mock(side_effect=disk.Corrupt(host.db)))
     assert not host.refuse("corrupt")
     assert not (host.db / last_verification.LAST_VERIFICATION).exists()
 

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import disk
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.partial_backup import JOURNAL, Partial
@@ -40,7 +41,7 @@ def partial(tmp_path: Path) -> Partial:
             (tmp_path / name).write_text("log")
             (made.path / name).write_text("log")
         for name in (FIRST, SECOND):
-            made.add(name, store.File(3, 3, 0))
+            made.add(name, disk.File(3, 3, 0))
             with (made.path / JOURNAL).open("a") as journal:
                 journal.write('\n["torn')
     return made

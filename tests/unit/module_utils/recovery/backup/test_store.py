@@ -22,7 +22,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     FormatError,
     ServiceError,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, gate, history_marker
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+    backup_manifest,
+    disk,
+    gate,
+    history_marker,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup, BackupName
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LocalDisk
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import ORIGINAL_HISTORY
@@ -209,7 +214,7 @@ def test_a_disk_that_is_not_mounted_is_refused(tmp_path: Path, monkeypatch: pyte
 
 
 def test_400_backups_of_5000_chunks_are_listed_in_a_second_and_50_mib(backups: store.Store) -> None:
-    files = {f"db/chunk-{number:06}.000000": store.File(2**28, 2**28, 2**31) for number in range(5000)}
+    files = {f"db/chunk-{number:06}.000000": disk.File(2**28, 2**28, 2**31) for number in range(5000)}
     text = backup_manifest.Backup("orders", "n", "24.10.4", "TIME", files=files, database="one").to_text()
     for number in range(400):
         (backups.path / f"{number}-n").mkdir()
@@ -280,7 +285,7 @@ def idle_store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> store.Store:
 
 
 def add(backups: store.Store, time: str, node: str = "n", *, crc32: int = 0, **fields: t.Any) -> Backup:
-    backup = Backup("orders", node, "24.10.4", time, files={CHUNK: store.File(0, 0, crc32)}, **fields)
+    backup = Backup("orders", node, "24.10.4", time, files={CHUNK: disk.File(0, 0, crc32)}, **fields)
     with backups.begun(backup):
         (backup.path / CHUNK).touch()
         backups.finish(backup)

@@ -22,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     Problem,
     ServiceError,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import mounts, trial_start
@@ -128,7 +129,7 @@ def test_a_local_backup_of_an_unmanaged_node_is_verified_before_an_upgrade(
 ) -> None:
     monkeypatch.setattr(state_files, "UNMANAGED_NOTES", bucket.folder / "notes")
     shutil.copytree(site.db, state_files.locate_outside(site.db))
-    state_files.write_job_note(site.db, results.FAILED_PROOF, "", 1)
+    state_files.write_job_note(site.db, move_aside.FAILED_PROOF, "", 1)
     (bucket.folder / "26.1.0").mkdir()
     (path,) = bucket.folder.glob("tmp*/orders")
     with mock.patch.object(trial_start, "verify_backup", return_value="") as start:

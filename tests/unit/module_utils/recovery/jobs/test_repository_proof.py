@@ -9,7 +9,8 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import CorruptionError
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import repository_proof, results
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import repository_proof
 from tests.doubles.memory_storage import add_backup, connect, locate
 
 
@@ -26,7 +27,7 @@ def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, bytes]:
 
 
 def test_a_success_is_recorded_beside_the_data_if_that_is_possible(files: dict[str, bytes], tmp_path: Path) -> None:
-    name, note = add_backup(files, 0), Path(results.LAST_PROOF)
+    name, note = add_backup(files, 0), Path(move_aside.LAST_PROOF)
     assert (repository_proof.run("settings", "orders").backup, note.exists()) == (name, False)
     repository_proof.run("settings", "orders", str(tmp_path))
     assert note.read_text() == f"{name}\n"
@@ -40,7 +41,7 @@ def test_a_backup_that_lacks_a_file_is_not_recorded(files: dict[str, bytes]) -> 
     del files[locate(b"shared")]
     with pytest.raises(CorruptionError):
         repository_proof.run("settings", "orders", ".")
-    assert not Path(results.LAST_PROOF).exists()
+    assert not Path(move_aside.LAST_PROOF).exists()
 
 
 def test_an_empty_repository_is_a_loss_only_after_an_upload_with_these_settings(files: dict[str, bytes]) -> None:
@@ -55,4 +56,4 @@ def test_an_empty_repository_is_a_loss_only_after_an_upload_with_these_settings(
     files.clear()
     os.utime("settings", (2, 2))
     assert not repository_proof.run("settings", "orders", ".").backup
-    assert not Path(results.LAST_PROOF).exists()
+    assert not Path(move_aside.LAST_PROOF).exists()

@@ -11,6 +11,7 @@ from unittest import mock
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.action import es_cut
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import mounts
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import continuous, health, results
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings
@@ -46,7 +47,7 @@ def test_the_verification_of_a_former_repository_is_forgotten(bucket: Bucket, mo
     monkeypatch.setattr(es_repository.contents, "describe_new", mock.Mock())
     params = {name: spec.get("default") for name, spec in es_repository.ARGUMENTS.items()}
     params |= {"cluster": "orders", "config": bucket.settings, "data": [str(bucket.folder)], "create": True}
-    (note := bucket.folder / results.LAST_PROOF).touch()
+    (note := bucket.folder / move_aside.LAST_PROOF).touch()
     for name, check, stays in (
         ("bucket", False, True),
         ("bucket", False, True),

@@ -13,6 +13,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
@@ -24,6 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.running
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.readiness import Readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.joining import NodeExited
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome, Steps
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
@@ -32,7 +34,7 @@ from tests.doubles.waited_time import WaitedTime
 MAIN, CHILD, TIMEOUT_S = 100, 200, 4
 TRUNCATES, SURPLUS, GIVES_UP = "Truncation successful", "SURPLUS OF NODES IN THE CLUSTER", "Exiting with exit code: 1"
 ANSWER = {"url": "/info", "version": "24.10.4"}
-PLACE = data.Place("a.yaml", "db", "index", False, "Db")
+PLACE = Place("a.yaml", "db", "index", False, "Db")
 MANAGER = {"kind": "manager", "version": "3.4.0", "node_commands": [["a"]], "managers": [MAIN, MAIN + 1]}
 TWO_NODES = {**MANAGER, "node_commands": [["a"], ["b"]]}
 DOWN = {"main": None, "active": False, "alive": {}}
@@ -348,13 +350,13 @@ def test_a_removed_service_leaves_a_note_of_its_data_and_overwrites_none(
 ) -> None:
     monkeypatch.chdir(tmp_path)
     Path("writer.chk").write_bytes(bytes(8))
-    data.note("noted", "/before")
+    history_marker.note_directory("noted", "/before")
     names = ("new", "noted", "empty", "memory", "")
-    host.nodes = [data.Place(name, "none" if name == "empty" else ".", "", name == "memory", "Db") for name in names]
+    host.nodes = [Place(name, "none" if name == "empty" else ".", "", name == "memory", "Db") for name in names]
     host.make(check_mode=True).settle(host.result, "absent")
-    assert data.noted("new") is None
+    assert history_marker.read_directory("new") is None
     host.make().settle(host.result, "absent")
-    assert list(map(data.noted, names)) == [str(tmp_path), "/before", None, None, None]
+    assert list(map(history_marker.read_directory, names)) == [str(tmp_path), "/before", None, None, None]
 
 
 # -- the start ---------------------------------------------------------------------------------------------------------
@@ -378,7 +380,7 @@ def test_a_start_records_the_data_and_waits_for_the_cluster(host: Host) -> None:
     [
         ({"exits": [TRUNCATES, TRUNCATES]}, TIMEOUT_S),
         ({"version": "3.4.0", "printed": GIVES_UP}, 0),
-        ({"nodes": [data.Place("a.yaml", "db", "", True, "Db")], "opened": []}, 0),
+        ({"nodes": [Place("a.yaml", "db", "", True, "Db")], "opened": []}, 0),
         (MANAGER, 0),
         ({**MANAGER, "deep_faults": ["bad chunk"]}, 0),
         ({**MANAGER, "faults": ["bad chunk"]}, 20),
@@ -461,7 +463,7 @@ def test_a_truncation_is_known_without_a_line_about_it(
         write()
 
     write()
-    nodes = [data.Place("a.yaml", str(tmp_path), "index", False, "Db")]
+    nodes = [Place("a.yaml", str(tmp_path), "index", False, "Db")]
     with expect(said):
         host.make({**DOWN, "exits": [""] * len(positions[1:]), "nodes": nodes, "start": start}).start(host.result)
     assert host.done.count("start") == starts

@@ -16,6 +16,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import replacement
@@ -25,6 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.provide
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import conditions, holds
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 
 
@@ -156,7 +158,7 @@ class Machine:
         package = self._service(replacement.Others, "eventstore", self.package, paths["package"])
         package.start.directory = "/"
         if self.noted:
-            data.note(own.config, self.noted)
+            history_marker.note_directory(own.config, self.noted)
         old, new = (own, package) if back else (package, own)
         made = Replacement(new, Control(old), old.definition.name, new.definition.name)
         made.prepare(self.result, present=True)
@@ -401,11 +403,11 @@ def test_check_mode_shows_only_the_new_unit(log: list[str]) -> None:
 
 
 def test_the_data_are_noted_before_the_first_start_in_the_new_service(log: list[str], machine: Machine) -> None:
-    nodes = [data.Place(f"{machine.path}/{db}.yaml", f"{machine.path}/{db}", "", False, "Db") for db in ("old", "no")]
+    nodes = [Place(f"{machine.path}/{db}.yaml", f"{machine.path}/{db}", "", False, "Db") for db in ("old", "no")]
     made = Noted(log, Steps("eventstore", log))
     made.running.places = lambda: nodes
     made.go(Outcome())
-    assert [data.noted(node.config) for node in nodes] == [nodes[0].db, None]
+    assert [history_marker.read_directory(node.config) for node in nodes] == [nodes[0].db, None]
 
 
 def test_a_node_is_moved_unless_it_runs_only_in_the_wanted_service(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -24,8 +24,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.definin
     Upgrade,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.readiness import Readiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import place
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.rejoin import OthersAway
 from tests.doubles.waited_time import WaitedTime
@@ -44,7 +44,7 @@ class Steps:
             provider=None,
             node_commands=[],
             options=SimpleNamespace(version="4.1.4"),
-            list_planned_nodes=lambda: [data.make_place(EFFECTIVE, "/etc/es.yaml")],
+            list_planned_nodes=lambda: [place.make_place(EFFECTIVE, "/etc/es.yaml")],
             inspect=lambda _node: Readiness(lacks, {"url": "http://x/info", "version": says}),
         )
 

@@ -14,10 +14,11 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory, history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import boot
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import planned
 
 
@@ -43,7 +44,7 @@ def config(tmp_path: pathlib.Path) -> pathlib.Path:
 
 
 def losses(config: pathlib.Path, db: pathlib.Path, *used: pathlib.Path, in_memory: bool = False) -> list[data.Loss]:
-    node = data.Place(str(config), str(db), f"{db}/index", in_memory, "Db")
+    node = Place(str(config), str(db), f"{db}/index", in_memory, "Db")
     return data.losses(node, map(str, used))
 
 
@@ -52,21 +53,21 @@ def codes(*arguments, **keywords) -> list[str]:
 
 
 def test_what_a_directory_has(tmp_path):
-    found = data.find(str(database(tmp_path / "old", 7, epoch=3)))
+    found = data_directory.find(str(database(tmp_path / "old", 7, epoch=3)))
     assert found is not None
     assert (found.chunks, found.writer, found.epoch) == (3, 7, 3)
     assert found.header.startswith(b"chunk-000000.000001one")
     assert len(found.header) == 128
     assert "3 chunks, " in found.amount
     (tmp_path / "empty").mkdir()
-    assert data.find(str(tmp_path / "empty")) is None
-    assert data.find(str(tmp_path / "none")) is None
-    assert data.find(str(tmp_path / "old/writer.chk")) is None
+    assert data_directory.find(str(tmp_path / "empty")) is None
+    assert data_directory.find(str(tmp_path / "none")) is None
+    assert data_directory.find(str(tmp_path / "old/writer.chk")) is None
 
 
 def test_a_database_without_its_checkpoint_is_one(tmp_path):
     (database(tmp_path / "old") / "writer.chk").unlink()
-    found = data.find(str(tmp_path / "old"))
+    found = data_directory.find(str(tmp_path / "old"))
     assert found is not None
     assert found.writer > 0
 
@@ -74,7 +75,7 @@ def test_a_database_without_its_checkpoint_is_one(tmp_path):
 def test_a_first_start_and_the_same_place_lose_nothing(tmp_path, config):
     assert not losses(config, tmp_path / "old")
     database(tmp_path / "old")
-    data.note(str(config), str(tmp_path / "old"))
+    history_marker.note_directory(str(config), str(tmp_path / "old"))
     assert not losses(config, tmp_path / "old")
     (tmp_path / "link").symlink_to("old")
     assert not losses(config, tmp_path / "link")
@@ -84,7 +85,7 @@ def test_a_first_start_and_the_same_place_lose_nothing(tmp_path, config):
 def test_a_changed_path_is_refused_with_places_amount_and_ways_out(tmp_path, config, known):
     old = database(tmp_path / "old")
     if known == "noted":
-        data.note(str(config), str(old))
+        history_marker.note_directory(str(config), str(old))
     (loss,) = losses(config, tmp_path / "new", *([old] if known == "used" else []))
     assert loss.code == "data-left-behind"
     for word in (f"they are in {old} (3 chunks, ", "log up to 4096", f"Db is {tmp_path}/new now", "no database"):
@@ -95,7 +96,7 @@ def test_a_changed_path_is_refused_with_places_amount_and_ways_out(tmp_path, con
 
 def test_data_that_were_moved_are_the_same(tmp_path, config):
     old = database(tmp_path / "old")
-    data.note(str(config), str(old))
+    history_marker.note_directory(str(config), str(old))
     old.rename(tmp_path / "new")
     assert not losses(config, tmp_path / "new")
 
@@ -103,7 +104,7 @@ def test_data_that_were_moved_are_the_same(tmp_path, config):
 def test_a_whole_copy_is_the_same_and_an_older_one_is_not(tmp_path, config):
     old = database(tmp_path / "old")
     shutil.copytree(old, tmp_path / "new")
-    data.note(str(config), str(old))
+    history_marker.note_directory(str(config), str(old))
     assert not losses(config, tmp_path / "new")
     (old / "writer.chk").write_bytes(number(5000))
     (loss,) = losses(config, tmp_path / "new")
@@ -114,21 +115,21 @@ def test_a_whole_copy_is_the_same_and_an_older_one_is_not(tmp_path, config):
 
 
 def test_another_database_is_not_the_same(tmp_path, config):
-    data.note(str(config), str(database(tmp_path / "old")))
+    history_marker.note_directory(str(config), str(database(tmp_path / "old")))
     database(tmp_path / "new", 9999, identity=b"two")
     (loss,) = losses(config, tmp_path / "new")
     assert "another database" in loss.text
 
 
 def test_a_database_that_nothing_was_written_to_is_no_loss(tmp_path, config):
-    data.note(str(config), str(database(tmp_path / "old", 0, epoch=-1)))
+    history_marker.note_directory(str(config), str(database(tmp_path / "old", 0, epoch=-1)))
     assert not losses(config, tmp_path / "new")
 
 
 @pytest.mark.parametrize("how", ["not mounted", "emptied", "moved to nowhere"])
 def test_a_node_that_had_data_is_not_started_on_nothing(tmp_path, config, how):
     old = database(tmp_path / "old")
-    data.note(str(config), str(old))
+    history_marker.note_directory(str(config), str(old))
     shutil.rmtree(old)
     if how != "moved to nowhere":
         old.mkdir()
@@ -142,7 +143,7 @@ def test_a_node_that_had_data_is_not_started_on_nothing(tmp_path, config, how):
 
 @pytest.mark.parametrize("there", [True, False])
 def test_memory_has_no_data(tmp_path, config, there):
-    data.note(str(config), str(tmp_path / "old"))
+    history_marker.note_directory(str(config), str(tmp_path / "old"))
     if there:
         database(tmp_path / "old")
     (loss,) = losses(config, tmp_path / "old", in_memory=True)
@@ -170,7 +171,7 @@ def test_every_layer_can_say_where_the_data_are(config, text, environment, argum
 
 
 def test_where_a_planned_node_looks(config):
-    def place(options: dict[str, object], environment: dict[str, object]) -> data.Place:
+    def place(options: dict[str, object], environment: dict[str, object]) -> Place:
         return planned.locate_data({"config": str(config), "options": options, "environment": environment})
 
     assert place({"Db": "/data", "ClusterSize": 3}, {"EVENTSTORE_CERTIFICATE_PASSWORD": "x"}).db == "/data"
@@ -191,8 +192,8 @@ def test_the_open_files_of_a_process_tell_where_its_data_are(tmp_path):
 
 
 def test_an_index_that_stays_behind_is_told(tmp_path, config):
-    def node(index: str) -> data.Place:
-        return data.Place(str(config), str(tmp_path / "old"), str(tmp_path / index), False, "Db")
+    def node(index: str) -> Place:
+        return Place(str(config), str(tmp_path / "old"), str(tmp_path / index), False, "Db")
 
     assert not planned.check_index_left_behind(node("new"), node("before"))
     (tmp_path / "before").mkdir()
@@ -207,7 +208,7 @@ def test_an_index_that_stays_behind_is_told(tmp_path, config):
 
 
 def test_a_directory_that_cannot_be_read_is_not_taken_for_an_empty_one(tmp_path, config, monkeypatch):
-    data.note(str(config), str(database(tmp_path / "old")))
+    history_marker.note_directory(str(config), str(database(tmp_path / "old")))
 
     def refuse(path: str) -> list[str]:
         raise PermissionError(13, "Permission denied", path)
@@ -235,7 +236,7 @@ def test_a_start_at_boot_checks_the_note(tmp_path, noted, left, starts):
     for name in left:
         (old / name).touch()
     if noted:
-        data.note(str(config), str(old))
+        history_marker.note_directory(str(config), str(old))
     done = subprocess.run(boot.make_check(str(config)), capture_output=True, text=True, check=False)
     assert done.returncode == (0 if starts else 1), done.stderr
     assert done.stdout == ""
@@ -244,25 +245,25 @@ def test_a_start_at_boot_checks_the_note(tmp_path, noted, left, starts):
 
 def test_the_note_follows_data_that_were_moved_whole(tmp_path, config):
     def follow(directory: str) -> str | None:
-        data.follow(data.Place(str(config), str(tmp_path / directory), "", False, "Db"))
-        return data.noted(str(config))
+        data.follow(Place(str(config), str(tmp_path / directory), "", False, "Db"))
+        return history_marker.read_directory(str(config))
 
     old = database(tmp_path / "old")
     assert follow("old") is None  # only a node that ran is known to have had these
-    data.note(str(config), str(old))
+    history_marker.note_directory(str(config), str(old))
     database(tmp_path / "another", identity=b"two")
     for directory in ("another", "none", "old"):
         assert follow(directory) == str(old)
     old.rename(tmp_path / "new")
     (tmp_path / "link").symlink_to("new")
     assert follow("link") == str(tmp_path / "new")
-    data.follow(data.Place(str(config), str(tmp_path / "another"), "", True, "Db"))
-    assert data.noted(str(config)) == str(tmp_path / "new")
+    data.follow(Place(str(config), str(tmp_path / "another"), "", True, "Db"))
+    assert history_marker.read_directory(str(config)) == str(tmp_path / "new")
 
 
 @pytest.mark.parametrize("name", ["3f2.scavenge.tmp", "index/scavenging/scavenging.db"])
 def test_a_scavenge_is_seen_by_its_files(tmp_path, name):
-    node = data.Place("c.yaml", str(tmp_path / "db"), str(tmp_path / "db/index"), False, "Db")
+    node = Place("c.yaml", str(tmp_path / "db"), str(tmp_path / "db/index"), False, "Db")
     path = tmp_path / "db" / name
     path.parent.mkdir(parents=True)
     with path.open("wb"):
@@ -275,7 +276,7 @@ def test_a_scavenge_is_seen_by_its_files(tmp_path, name):
 @pytest.mark.parametrize("kills", [signal.SIGKILL, signal.SIGTERM])
 def test_a_killed_run_leaves_no_node_that_may_start_empty(config, kills):
     """The note is away for as long as the process that has asked for the empty start lives."""
-    data.note(str(config), "/srv/old")
+    history_marker.note_directory(str(config), "/srv/old")
     script = f"""
 import time
 from {history_marker.__name__} import given_up
@@ -288,24 +289,24 @@ with given_up({str(config)!r}):
     )
     with run:
         assert run.stdout.readline() == b"begun\n"
-        assert data.noted(str(config)) is None
+        assert history_marker.read_directory(str(config)) is None
         run.send_signal(kills)
-    waited = wait_until(lambda: data.noted(str(config)), bool, timeout_s=10)
+    waited = wait_until(lambda: history_marker.read_directory(str(config)), bool, timeout_s=10)
     assert waited.last == "/srv/old"
 
 
 def test_the_note_of_a_new_database_stays(config):
-    data.note(str(config), "/srv/old")
+    history_marker.note_directory(str(config), "/srv/old")
     with history_marker.given_up(str(config)):
-        data.note(str(config), "/srv/new")
-    assert data.noted(str(config)) == "/srv/new"
+        history_marker.note_directory(str(config), "/srv/new")
+    assert history_marker.read_directory(str(config)) == "/srv/new"
     with history_marker.given_up(str(config)):
         pass
-    assert data.noted(str(config)) == "/srv/new"
+    assert history_marker.read_directory(str(config)) == "/srv/new"
 
 
-def place(config: pathlib.Path, name: str, *, in_memory: bool = False) -> data.Place:
-    return data.Place(str(config), str(config.with_name(name)), "", in_memory, "Db")
+def place(config: pathlib.Path, name: str, *, in_memory: bool = False) -> Place:
+    return Place(str(config), str(config.with_name(name)), "", in_memory, "Db")
 
 
 def test_a_node_whose_data_are_gone_is_not_taken_for_a_new_one(tmp_path: pathlib.Path, config: pathlib.Path) -> None:
@@ -313,7 +314,7 @@ def test_a_node_whose_data_are_gone_is_not_taken_for_a_new_one(tmp_path: pathlib
     database(tmp_path / "unwritten", 0)
     nodes = [*(place(config, name) for name in ("old", "unwritten", "none")), place(config, "old", in_memory=True)]
     assert list(map(data.has_data, nodes)) == [True, False, False, False]
-    data.note_path(str(config)).touch()  # emptied by a power cut
+    history_marker.locate_directory_note(str(config)).touch()  # emptied by a power cut
     assert list(map(data.has_data, nodes)) == [True, False, None, None]
     assert codes(config, tmp_path / "none") == ["data-missing"]
 
@@ -321,12 +322,12 @@ def test_a_node_whose_data_are_gone_is_not_taken_for_a_new_one(tmp_path: pathlib
 def test_a_database_with_an_unreadable_file_still_has_data(
     tmp_path: pathlib.Path, config: pathlib.Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def find(directory: str, *, salvage: bool = False) -> data.Data | None:
+    def find(directory: str, *, salvage: bool = False) -> data_directory.Data | None:
         if not salvage:
             raise ServiceError("Input/output error")
         return found if directory == found.directory else None
 
-    found = data.find(str(database(tmp_path / "old")))
+    found = data_directory.find(str(database(tmp_path / "old")))
     monkeypatch.setattr(data, "find", find)
     assert data.has_data(place(config, "old"))
     assert codes(config, tmp_path / "new", tmp_path / "old") == ["data-left-behind"]
@@ -336,9 +337,9 @@ def test_a_log_that_grows_while_it_is_compared_is_not_left_behind(
     tmp_path: pathlib.Path, config: pathlib.Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     old = database(tmp_path / "old")
-    looks = [data.find(str(old))]
+    looks = [data_directory.find(str(old))]
     (old / "writer.chk").write_bytes(number(5000))
-    looks.append(data.find(str(old)))
+    looks.append(data_directory.find(str(old)))
     monkeypatch.setattr(data, "find", lambda *_directory, **_how: looks.pop(0))
     assert not losses(config, old, old)
 
@@ -346,7 +347,7 @@ def test_a_log_that_grows_while_it_is_compared_is_not_left_behind(
 def test_the_note_follows_to_no_directory_that_the_node_has_no_data_in(
     tmp_path: pathlib.Path, config: pathlib.Path
 ) -> None:
-    data.note(str(config), str(database(tmp_path / "old", 0)))
+    history_marker.note_directory(str(config), str(database(tmp_path / "old", 0)))
     database(tmp_path / "new")
     data.follow(place(config, "none"))
     data.follow(place(config, "new", in_memory=True))
@@ -378,5 +379,5 @@ def test_only_the_directories_that_a_node_has_used_may_be_emptied(tmp_path: path
     config.unlink()
     with pytest.raises(ServiceError, match="no node of this cluster is known to have used it"):
         require(old)
-    data.note(str(config), str(old))
+    history_marker.note_directory(str(config), str(old))
     require(old)

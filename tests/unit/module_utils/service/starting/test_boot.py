@@ -27,7 +27,7 @@ def config(tmp_path: Path) -> str:
     """The configuration of a node that has run with its data in the directory data."""
     Database(tmp_path / "data").write(900)
     path = str(tmp_path / "a node's.yaml")
-    data.note(path, str(tmp_path / "data"))
+    history_marker.note_directory(path, str(tmp_path / "data"))
     history_marker.record(path, str(tmp_path / "data"), history_marker.make_mark(identity.ORIGINAL, "24.10.4"))
     return path
 

@@ -12,6 +12,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election, query
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import sentences
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
@@ -57,7 +58,7 @@ NEWER = MARK._replace(version="5.0.11")
 DATA = Data("/db", 1, 4096, 1000, 0, b"", "one")
 SOUND = Node(place(), data=DATA, last=LastData("/db", (MARK,), MARK))
 NEW = Node(place(), is_new=True)
-LOST = Node(place(), losses=[Problem("data-missing", "gone", conditions.EMPTY_HINT)])
+LOST = Node(place(), losses=[Problem("data-missing", "gone", sentences.EMPTY_HINT)])
 HELD = replace(SOUND, hold=Hold("patch", "ann@laptop:17:es3", "noon"))
 OTHER = replace(SOUND, data=replace(DATA, identity="other"))
 EXCHANGED = replace(SOUND, last=LastData("/db", (MARK,), MARK._replace(token="b" * 32)))

@@ -15,11 +15,12 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import whatif
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy import find_servers
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, readiness, server_start
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness, server_start
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_services, planned
 
 UNIT = """[Service]
@@ -102,7 +103,7 @@ def test_a_node_with_data_of_its_own_may_start(package: Package) -> None:
 
 def test_a_node_that_was_taken_over_may_start(package: Package) -> None:
     machine = package.machine()
-    data.note(machine["nodes"][0]["config"], str(package.path / "new"))
+    history_marker.note_directory(machine["nodes"][0]["config"], str(package.path / "new"))
     assert list(planned.find_service_conflicts(machine)) == []
 
 
@@ -111,7 +112,7 @@ def test_another_node_may_begin_beside_one_that_was_taken_over(package: Package)
     nodes = [{"name": "database", "data_dir": f"{package.path}/old"}, {"name": "second", **ports}]
     assert package.codes(eventstore_nodes=nodes) == ["packaged-data"]
     first, second = package.machine(eventstore_nodes=nodes)["nodes"]
-    data.note(first["config"], f"{package.path}/old")
+    history_marker.note_directory(first["config"], f"{package.path}/old")
     assert package.codes(eventstore_nodes=nodes) == []
     assert foreign_services.find_forgotten_data(planned.locate_data(second)) == []
 
@@ -127,7 +128,7 @@ def test_a_second_service_for_the_same_data_must_not_start_with_the_machine(
 ) -> None:
     package.state["UnitFileState"] = state
     assert package.codes(eventstore_data_dir=f"{package.path}/old") == ["packaged-data"] * len(codes)
-    data.note(package.machine()["nodes"][0]["config"], f"{package.path}/old")
+    history_marker.note_directory(package.machine()["nodes"][0]["config"], f"{package.path}/old")
     assert package.codes(eventstore_data_dir=f"{package.path}/old") == codes
 
 
@@ -170,7 +171,7 @@ def test_a_unit_made_by_hand_is_a_second_service_too(
         systemd, "show", lambda name, *names: {key: known.get(key, "") if name == unit.name else "" for key in names}
     )
     package.config.unlink()
-    data.note(package.machine()["nodes"][0]["config"], str(db))
+    history_marker.note_directory(package.machine()["nodes"][0]["config"], str(db))
     found = planned.find_second_services(package.machine()["nodes"])
     assert [problem.code for problem in found] == ["second-service"] * is_second
     assert all(problem.text.startswith("orders.service ") for problem in found)

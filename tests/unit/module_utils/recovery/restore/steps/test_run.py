@@ -9,11 +9,11 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import REPOSITORY
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.blueprint import Blueprint
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.plan import RestorePlan
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.run import (
     CONTROLLER,
-    REPOSITORY,
     record_staged_clone,
 )
 from tests.unit.module_utils.recovery.restore.steps.test_coordinator import PACKED, Restore
