@@ -55,7 +55,7 @@ def _plugins(root: Path) -> t.Iterator[str]:
     # Earlier releases promised internal plugins and options too. What these have gained since is private.
     promised = set(read_promises())
     for kind in ("modules", "filter", "lookup", "inventory"):
-        for path in root.glob(f"plugins/{kind}/*.py"):
+        for path in root.glob(f"plugins/{kind}/**/*.py"):
             texts = _texts(path)
             about = yaml.load(texts["DOCUMENTATION"], yaml.CSafeLoader)
             is_internal = about["short_description"].startswith("Internal")

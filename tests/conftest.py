@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import contextlib
-import importlib
 import io
 import json
 import os
@@ -18,6 +17,8 @@ import pytest
 from ansible.module_utils import basic
 from ansible.module_utils.common import warnings as ansible_warnings
 from hypothesis import HealthCheck, settings
+
+from tests.plugin_files import import_plugin
 
 try:
     from ansible.module_utils import _internal
@@ -45,8 +46,6 @@ settings.register_profile(
 settings.load_profile("patient")
 
 pytest.register_assert_rewrite("tests.lab_site")  # so that its failures show what differs
-
-MODULES = "ansible_collections.eventstore.cluster.plugins.modules"
 
 
 @pytest.hookimpl(trylast=True)
@@ -120,7 +119,7 @@ def run_module(tmp_path, monkeypatch) -> RunModule:
         if hasattr(_internal, "is_controller"):
             monkeypatch.setattr(_internal, "is_controller", False)
         with _module_args({**args, **internal}), contextlib.redirect_stdout(output), pytest.raises(SystemExit) as end:
-            importlib.import_module(f"{MODULES}.{name}").main()
+            import_plugin("modules", name).main()
         result = json.loads(output.getvalue())
         result.pop("_ansible_new_secrets", None)  # for the controller alone, which masks them (ansible-core 2.22)
         if end.value.code:

@@ -47,9 +47,7 @@ options:
     version_added: 2.10.0
 """
 
-EXAMPLES = r"""
-inventory: "{{ ansible_play_hosts | eventstore.cluster.es_adopt(hostvars) }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

@@ -51,9 +51,7 @@ options:
     required: true
 """
 
-EXAMPLES = r"""
-node: "{{ ansible_facts.es_gossip | eventstore.cluster.es_backup_node(ansible_play_hosts) }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

@@ -30,9 +30,7 @@ options:
     required: true
 """
 
-EXAMPLES = r"""
-plan: "{{ preflight_plan | eventstore.cluster.es_deployed_plan('stop', ansible_play_hosts_all, hostvars) }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

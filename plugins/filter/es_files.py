@@ -30,13 +30,7 @@ options:
     default: ""
 """
 
-EXAMPLES = r"""
-- name: Write all files of the host, or none
-  eventstore.cluster.es_config:
-    version: "{{ preflight_plan.version }}"
-    files: "{{ preflight_plan.hosts[inventory_hostname] | eventstore.cluster.es_files }}"
-    exclusive: true
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

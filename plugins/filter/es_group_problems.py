@@ -37,9 +37,7 @@ options:
     default: false
 """
 
-EXAMPLES = r"""
-problems: "{{ groups | eventstore.cluster.es_group_problems('eventstore', ansible_play_hosts_all) }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

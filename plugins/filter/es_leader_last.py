@@ -33,9 +33,7 @@ options:
     required: true
 """
 
-EXAMPLES = r"""
-hosts: "{{ 'eventstore' | eventstore.cluster.es_leader_last(groups, hostvars | default({})) }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

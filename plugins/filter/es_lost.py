@@ -47,10 +47,7 @@ options:
     version_added: 2.4.0
 """
 
-EXAMPLES = r"""
-plan: "{{ preflight_plan | eventstore.cluster.es_lost(hostvars, 'start', ansible_facts.es_gossip.members,
-  ansible_play_hosts_all) }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

@@ -66,10 +66,7 @@ options:
     version_added: 2.3.0
 """
 
-EXAMPLES = r"""
-problems: "{{ ansible_facts.es_gossip | eventstore.cluster.es_machine_problems(preflight_plan, ansible_play_hosts_all,
-  hostvars) }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

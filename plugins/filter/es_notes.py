@@ -24,9 +24,7 @@ extends_documentation_fragment: eventstore.cluster.filters.machines
 positional: _input, hostvars
 """
 
-EXAMPLES = r"""
-advice: "{{ ansible_play_hosts | eventstore.cluster.es_notes(hostvars) }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

@@ -27,9 +27,7 @@ options:
     required: true
 """
 
-EXAMPLES = r"""
-lines: "{{ preflight_plan | eventstore.cluster.es_outcome('stopped', ansible_play_hosts_all, ansible_play_hosts) }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

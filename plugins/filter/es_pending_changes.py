@@ -33,9 +33,7 @@ options:
     required: true
 """
 
-EXAMPLES = r"""
-problems: "{{ preflight_plan | eventstore.cluster.es_pending_changes('stop', ansible_play_hosts_all, hostvars) }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

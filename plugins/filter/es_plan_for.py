@@ -61,9 +61,7 @@ options:
     version_added: 2.11.0
 """
 
-EXAMPLES = r"""
-plan: "{{ preflight_plan | eventstore.cluster.es_plan_for('restore', ansible_play_hosts_all) }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

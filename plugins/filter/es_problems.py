@@ -24,12 +24,7 @@ options:
     required: true
 """
 
-EXAMPLES = r"""
-- name: Fail without quorum
-  ansible.builtin.fail:
-    msg: "{{ ansible_facts.es_gossip.problems | eventstore.cluster.es_problems }}"
-  when: not ansible_facts.es_gossip.has_quorum
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

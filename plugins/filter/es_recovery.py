@@ -44,9 +44,7 @@ options:
     version_added: 2.6.0
 """
 
-EXAMPLES = r"""
-order: "{{ ansible_facts.es_gossip | eventstore.cluster.es_recovery(preflight_plan, checkpoints) }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

@@ -49,9 +49,7 @@ options:
     default: false
 """
 
-EXAMPLES = r"""
-step: "{{ preflight_plan | eventstore.cluster.es_restore_step(hostvars, backup_name) }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

@@ -37,9 +37,7 @@ options:
     required: true
 """
 
-EXAMPLES = r"""
-tasks: "{{ ansible_play_batch | eventstore.cluster.es_restore_tasks([], ansible_forks, ansible_check_mode) }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

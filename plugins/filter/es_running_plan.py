@@ -30,9 +30,7 @@ extends_documentation_fragment:
 positional: _input, hostvars
 """
 
-EXAMPLES = r"""
-running: "{{ preflight_plan | eventstore.cluster.es_running_plan(hostvars) }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

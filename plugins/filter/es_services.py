@@ -26,9 +26,7 @@ options:
     version_added: 2.7.0
 """
 
-EXAMPLES = r"""
-names: "{{ preflight_plan.hosts[inventory_hostname] | eventstore.cluster.es_services | map(attribute='name') }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

@@ -41,11 +41,7 @@ options:
     default: false
 """
 
-EXAMPLES = r"""
-lines: "{{ (ansible_facts.es_gossip
-  | eventstore.cluster.es_summary(preflight_plan, ansible_play_hosts_all, ansible_play_hosts, hostvars,
-  done='started')).lines }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

@@ -21,12 +21,7 @@ extends_documentation_fragment: eventstore.cluster.filters
 positional: _input, plan
 """
 
-EXAMPLES = r"""
-- name: Show the servers and their states
-  ansible.builtin.debug:
-    msg: "{{ ansible_facts.es_gossip | eventstore.cluster.es_table(preflight_plan) }}"
-  run_once: true
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

@@ -42,10 +42,7 @@ options:
     default: ""
 """
 
-EXAMPLES = r"""
-found: "{{ preflight_plan | eventstore.cluster.es_take_over(ansible_play_hosts_all, hostvars, ansible_facts.es_gossip)
-  }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

@@ -69,10 +69,7 @@ options:
     default: false
 """
 
-EXAMPLES = r"""
-refusal: "{{ (ansible_facts.es_gossip | eventstore.cluster.es_upgrade_check(preflight_plan, ansible_play_hosts,
-  hostvars)).refusal }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

@@ -49,12 +49,7 @@ options:
     default: false
 """
 
-EXAMPLES = r"""
-- name: Show the route to 5.0.11
-  ansible.builtin.debug:
-    msg: "{{ (ansible_facts.es_gossip | eventstore.cluster.es_upgrade_plan(preflight_plan, '5.0.11')).lines }}"
-  run_once: true
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

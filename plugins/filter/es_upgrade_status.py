@@ -36,10 +36,7 @@ options:
     description: The reachable hosts, C(ansible_play_hosts).
 """
 
-EXAMPLES = r"""
-status: "{{ ansible_facts.es_gossip | eventstore.cluster.es_upgrade_status(preflight_plan, hop, ansible_play_hosts,
-  hostvars) }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

@@ -27,9 +27,7 @@ options:
     required: true
 """
 
-EXAMPLES = r"""
-hosts: "{{ 'eventstore' | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _value:

@@ -18,9 +18,7 @@ options:
     required: true
 """
 
-EXAMPLES = r"""
-value: "{{ lookup('eventstore.cluster.es_command', 'restore') }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _raw:

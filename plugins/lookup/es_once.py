@@ -17,9 +17,7 @@ options:
     type: str
 """
 
-EXAMPLES = r"""
-plan: "{{ lookup('eventstore.cluster.es_once', 'status_planning') }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _raw:

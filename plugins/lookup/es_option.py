@@ -19,9 +19,7 @@ options:
     required: true
 """
 
-EXAMPLES = r"""
-value: "{{ lookup('eventstore.cluster.es_option', 'scavenge_stop') }}"
-"""
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
 
 RETURN = r"""
 _raw:

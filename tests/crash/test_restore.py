@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
     derived_backup,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import cut_task, node_restore
-from ansible_collections.eventstore.cluster.plugins.modules.es_restore import ARGUMENTS
+from ansible_collections.eventstore.cluster.plugins.modules.internal.es_restore import ARGUMENTS
 from tests.crash.disks import Disks, Fault
 from tests.doubles.node_files import Content, NodeFiles, describe_error, read_content
 

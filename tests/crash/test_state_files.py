@@ -11,7 +11,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_inspect
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_inspect
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed as certificates
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.files import journal
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker

@@ -27,10 +27,10 @@ try:
     from ansible.module_utils.testing import patch_module_args
 except ImportError:
     basic._ANSIBLE_ARGS = json.dumps(args).encode()
-    from ansible_collections.eventstore.cluster.plugins.modules.es_data import main
+    from ansible_collections.eventstore.cluster.plugins.modules.internal.es_data import main
     main()
 else:
-    from ansible_collections.eventstore.cluster.plugins.modules.es_data import main
+    from ansible_collections.eventstore.cluster.plugins.modules.internal.es_data import main
     with patch_module_args(args["ANSIBLE_MODULE_ARGS"]):
         main()
 """

@@ -15,7 +15,7 @@ from tests.lab_site import ROOT
 
 
 def test_es_preflight_evaluates_no_annotation_that_needs_python_3_9() -> None:
-    tree = ast.parse((ROOT / "plugins/modules/es_preflight.py").read_text("utf-8"), feature_version=(3, 7))
+    tree = ast.parse((ROOT / "plugins/modules/internal/es_preflight.py").read_text("utf-8"), feature_version=(3, 7))
     annotations = [getattr(node, "annotation", None) or getattr(node, "returns", None) for node in ast.walk(tree)]
     assert [ast.unparse(found) for found in annotations if isinstance(found, (ast.Subscript, ast.BinOp))] == []
 

@@ -143,4 +143,4 @@ def test_the_changelog_announces_only_plugins_that_exist() -> None:
     changelog = (ROOT / "CHANGELOG.md").read_text(encoding="utf-8").replace("\\", "")
     announced = set(re.findall(r"^\* eventstore\.cluster\.(\w+) - ", changelog, re.MULTILINE))
     assert "es_service" in announced
-    assert announced - {path.stem for path in ROOT.glob("plugins/*/*.py")} == set()
+    assert announced - {path.stem for path in ROOT.glob("plugins/**/*.py")} == set()

@@ -25,7 +25,7 @@ def run_as_on_macos(program: str) -> None:
 
 def test_every_plugin_can_be_imported() -> None:
     names = [".".join(path.relative_to(ROOT).with_suffix("").parts) for path in sorted(ROOT.glob("plugins/**/*.py"))]
-    assert "plugins.action.es_preflight" in names
+    assert "plugins.action.internal.es_preflight" in names
     run_as_on_macos("\n".join(f"import {COLLECTION}.{name}" for name in names))
 
 

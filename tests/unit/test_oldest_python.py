@@ -29,7 +29,7 @@ def find_python() -> str:
 
 
 def test_python_3_9_compiles_all_code_for_hosts() -> None:
-    files = [*PLUGINS.glob("modules/*.py"), *PLUGINS.glob("module_utils/**/*.py")]
+    files = [*PLUGINS.glob("modules/**/*.py"), *PLUGINS.glob("module_utils/**/*.py")]
     assert files
     command = [find_python(), "-c", LIST_SYNTAX_ERRORS, *map(str, files)]
     assert subprocess.run(command, capture_output=True, text=True, check=True).stdout == ""

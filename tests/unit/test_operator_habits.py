@@ -11,7 +11,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action.es_preflight import _describe_unfit_python
+from ansible_collections.eventstore.cluster.plugins.action.internal.es_preflight import _describe_unfit_python
 from ansible_collections.eventstore.cluster.plugins.filter.es_plan_for import es_plan_for
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers

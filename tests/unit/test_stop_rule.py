@@ -50,7 +50,7 @@ ALLOWED: dict[str, dict[str, tuple[int, str]]] = {
         "plugins/module_utils/recovery/backup/commands.py": (1, "the operator's command"),
         "plugins/module_utils/recovery/backup/trial_start.py": (1, "an isolated node on a copy"),
         "plugins/module_utils/recovery/scavenge.py": (2, "a scavenge and its job"),
-        "plugins/modules/es_timers.py": (1, "a timer"),
+        "plugins/modules/internal/es_timers.py": (1, "a timer"),
         "plugins/module_utils/host/programs.py": (1, "a program that it has run"),
         "plugins/module_utils/recovery/repository/rclone.py": (1, "rclone"),
         "plugins/plugin_utils/common/remote/limits.py": (1, "a process on the controller"),
@@ -62,7 +62,7 @@ ALLOWED: dict[str, dict[str, tuple[int, str]]] = {
         "es_manager/supervisor.py": (7, "its own stop; a node that has given up, hangs, or is no longer listed"),
     },
     "reboot": {
-        "plugins/action/es_machine.py": (1, "right after es_service has asked again (Unstopped.keep_down)"),
+        "plugins/action/internal/es_machine.py": (1, "right after es_service has asked again (Unstopped.keep_down)"),
         "roles/services/tasks/update.yml": (1, "the same"),
         f"{WINDOWS}/patches.py": (1, "the same, through update.yml"),
     },

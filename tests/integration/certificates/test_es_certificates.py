@@ -17,7 +17,10 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action.es_certificates import refuse_second_authority, served
+from ansible_collections.eventstore.cluster.plugins.action.internal.es_certificates import (
+    refuse_second_authority,
+    served,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from tests.doubles.certificates import CN, Pair, authority, leaf, rsa_key
 

@@ -14,7 +14,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.modules.es_certificates import run
+from ansible_collections.eventstore.cluster.plugins.modules.internal.es_certificates import run
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import certificates
 from tests.doubles.windows import rights
 from tests.doubles.windows.machine import Machine

@@ -12,7 +12,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_preflight
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_preflight
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_quorum import (
     settle_unknown_quorum,
 )

@@ -20,7 +20,8 @@ import pytest
 import yaml
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
-from ansible_collections.eventstore.cluster.plugins.action import es_machine, es_urlacl
+from ansible_collections.eventstore.cluster.plugins.action import es_urlacl
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_machine
 from ansible_collections.eventstore.cluster.plugins.filter.es_adopt import es_adopt
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.files import task as config_task

@@ -10,13 +10,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import (
-    es_backlogs,
-    es_definitions,
-    es_master,
-    es_replay,
-    es_user,
-)
+from ansible_collections.eventstore.cluster.plugins.action import es_master, es_user
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_backlogs, es_definitions, es_replay
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import backlogs, client, nodes, users
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import view
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (

@@ -12,7 +12,7 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_backup_proof, es_repository
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_backup_proof, es_repository
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import summary
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results, settings
@@ -22,8 +22,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     rclone_setup,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import Settings
-from ansible_collections.eventstore.cluster.plugins.modules import es_repository as repository_module
-from ansible_collections.eventstore.cluster.plugins.modules import es_timers
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_repository as repository_module
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_timers
 from tests.doubles.shared_repository import Bucket, bucket
 from tests.unit.action import test_es_repository_action, test_es_timers_action
 from tests.unit.action.test_es_timers_action import CONTINUOUS, Run

@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import fcntl
-import importlib
 import typing as t
 from pathlib import Path
 from unittest import mock
@@ -15,9 +14,10 @@ from ansible.errors import AnsibleActionFail
 from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.shell import sh
 
-from ansible_collections.eventstore.cluster.plugins.action import es_repair
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_repair
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.run import RepairRun
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs
+from tests.plugin_files import import_plugin
 
 Result = dict[str, t.Any]
 CLUSTER = {"name": "orders", "endpoints": ["127.0.0.1:9"]}
@@ -56,7 +56,7 @@ def run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Run:
     monkeypatch.setattr(constants, "DEFAULT_LOCAL_TMP", str(tmp_path))
 
     def run_action(name: str, arguments: Result, variables: Result | None = None, **task: object) -> Sent:
-        kind = importlib.import_module(f"ansible_collections.eventstore.cluster.plugins.action.{name}").ActionModule
+        kind = import_plugin("action", name).ActionModule
         task = {"async_val": 0, "check_mode": False, "delegate_to": None, **task}
         given = mock.MagicMock(action=f"eventstore.cluster.{name}", args=arguments, **task)
         connection, sent = mock.MagicMock(transport="ssh", _shell=sh.ShellModule()), []
@@ -96,7 +96,7 @@ def run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Run:
 def test_no_two_plays_of_a_controller_stop_or_occupy_nodes_at_once(
     run: Run, monkeypatch: pytest.MonkeyPatch, name: str, arguments: Result, lock: str
 ) -> None:
-    service = importlib.import_module("ansible_collections.eventstore.cluster.plugins.action.es_service")
+    service = import_plugin("action", "es_service")
     for asks_the_nodes in ("hand_over", "show_progress", "warn_of_missing_password"):
         monkeypatch.setattr(service, asks_the_nodes, mock.MagicMock())
     assert run(name, {"cluster": dict(CLUSTER), **arguments}).lock == lock

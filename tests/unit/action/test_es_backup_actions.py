@@ -10,7 +10,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_backup, es_backup_info, es_backup_proof
+from ansible_collections.eventstore.cluster.plugins.action import es_backup
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_backup_info, es_backup_proof
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import windows_host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Result, TaskFailure

@@ -11,7 +11,7 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_certificates
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_certificates
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import checks
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates.sets import (

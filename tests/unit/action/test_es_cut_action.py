@@ -8,7 +8,7 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_cut
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_cut
 
 NEWEST = {"running": True, "history": "b@20261218T120000Z", "epoch": 500, "log_end": 900}
 

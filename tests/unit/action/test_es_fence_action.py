@@ -12,7 +12,7 @@ from unittest.mock import MagicMock
 import pytest
 from cryptography import x509
 
-from ansible_collections.eventstore.cluster.plugins.action import es_certificates, es_fence, es_machine
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_certificates, es_fence, es_machine
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates.sets import read_leaf_name
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence.record import OPTION
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs

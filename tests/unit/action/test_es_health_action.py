@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.eventstore.cluster.plugins.action.es_health import _find_machine_problems
+from ansible_collections.eventstore.cluster.plugins.action.internal.es_health import _find_machine_problems
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan as make_plan
 
 PLAN = {

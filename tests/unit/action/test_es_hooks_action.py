@@ -13,10 +13,10 @@ import pytest
 from ansible import context
 from ansible.parsing.dataloader import DataLoader
 
-from ansible_collections.eventstore.cluster.plugins.action.es_hooks import ActionModule
+from ansible_collections.eventstore.cluster.plugins.action.internal.es_hooks import ActionModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy import hook_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import script
-from ansible_collections.eventstore.cluster.plugins.modules import es_hooks
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_hooks
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import hooks

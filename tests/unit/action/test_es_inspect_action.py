@@ -13,7 +13,7 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_inspect
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_inspect
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 

@@ -8,7 +8,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_jobs
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_jobs
 
 SCHEDULE = {"eventstore_backup_schedule": "02:30", "eventstore_backup_send": "true"}
 

@@ -15,7 +15,7 @@ import pytest
 from ansible.plugins.action import ActionBase
 from ansible.plugins.shell import sh
 
-from ansible_collections.eventstore.cluster.plugins.action import es_machine
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_machine
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.files import task as files_task
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import preflight
@@ -26,7 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import mod
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import vendor
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import task as service_task
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
-from ansible_collections.eventstore.cluster.plugins.modules import es_machine as module
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_machine as module
 
 Calls = list[tuple[str, dict[str, t.Any]]]
 ALL = ["software", "certificates", "files", "services"]

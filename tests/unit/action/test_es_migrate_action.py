@@ -12,7 +12,7 @@ from unittest import mock
 import pytest
 from ansible.errors import AnsibleConnectionFailure
 
-from ansible_collections.eventstore.cluster.plugins.action import es_migrate
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_migrate
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, RunState
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import step_notes
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Gossip, Node

@@ -18,8 +18,8 @@ import pytest
 from ansible.errors import AnsibleActionFail, AnsibleError
 from ansible.plugins.shell import powershell, sh
 
-from ansible_collections.eventstore.cluster.plugins.action import es_preflight
-from ansible_collections.eventstore.cluster.plugins.action.es_preflight import ActionModule
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_preflight
+from ansible_collections.eventstore.cluster.plugins.action.internal.es_preflight import ActionModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import EMPTY_HINT
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.action import es_probe
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_probe
 
 
 class Probe(es_probe.ActionModule):

@@ -7,7 +7,7 @@ from unittest.mock import MagicMock
 import pytest
 from ansible.errors import AnsibleActionFail
 
-from ansible_collections.eventstore.cluster.plugins.action import es_report
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_report
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.turns import (
     REGISTERED,
     format_restart_table,

@@ -11,7 +11,7 @@ from types import SimpleNamespace
 import pytest
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.action import es_repository
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_repository
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, StorageError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
 

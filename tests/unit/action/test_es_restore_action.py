@@ -12,7 +12,7 @@ from types import SimpleNamespace
 import pytest
 from ansible import constants
 
-from ansible_collections.eventstore.cluster.plugins.action import es_clone, es_cut, es_restore
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_clone, es_cut, es_restore
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import action as base

@@ -9,7 +9,7 @@ import pytest
 from ansible.errors import AnsibleConnectionFailure
 from ansible.plugins.shell import sh
 
-from ansible_collections.eventstore.cluster.plugins.action.es_servers import ActionModule
+from ansible_collections.eventstore.cluster.plugins.action.internal.es_servers import ActionModule
 
 
 @pytest.mark.parametrize("answers", [True, False])

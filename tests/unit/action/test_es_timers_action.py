@@ -15,7 +15,7 @@ from unittest.mock import MagicMock
 import pytest
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.action import es_timers
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_timers
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import calendar, timers
@@ -323,7 +323,9 @@ def test_a_missing_file_and_foreign_settings_are_reported(tmp_path: Path, run: R
     (tmp_path / "etc/jobs.json").write_text("[]")
     assert "jobs.json is missing or corrupt" in list_mismatches(run)[0]
     assert "corrupt" not in str(list_mismatches(run, **NONE))
-    with mock.patch("ansible_collections.eventstore.cluster.plugins.modules.es_timers.parse_json", side_effect=OSError):
+    with mock.patch(
+        "ansible_collections.eventstore.cluster.plugins.modules.internal.es_timers.parse_json", side_effect=OSError
+    ):
         assert "jobs.json is missing" in list_mismatches(run)[0]
     (tmp_path / "es-manager.pyz").unlink()
     assert "es-manager.pyz is missing" in list_mismatches(run)[0]

@@ -13,11 +13,11 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_drift, es_upgrade
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_drift, es_upgrade
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError, UpgradeError
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import Note
-from ansible_collections.eventstore.cluster.plugins.modules import es_upgrade as module
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_upgrade as module
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import upgrade_checks, upgrade_scan
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy.upgrade_nodes import Leader

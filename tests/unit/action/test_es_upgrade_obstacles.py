@@ -15,7 +15,7 @@ from unittest.mock import Mock
 import pytest
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.action import es_upgrade
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_upgrade
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import transport
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
@@ -23,7 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import clients, log_checks
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.report import plan_upgrade_route
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.modules import es_upgrade as module
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_upgrade as module
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import upgrade_scan, windows_clients
 from tests.doubles import logs

@@ -11,7 +11,7 @@ from urllib.parse import unquote
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_upgrade
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_upgrade
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Unauthorized
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import UpgradeError
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan

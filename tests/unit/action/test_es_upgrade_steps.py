@@ -13,7 +13,7 @@ from unittest.mock import Mock
 import pytest
 from ansible.errors import AnsibleConnectionFailure
 
-from ansible_collections.eventstore.cluster.plugins.action import es_upgrade
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_upgrade
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import transport
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.new_appends import (
@@ -27,7 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import calls
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows.answers import File
-from ansible_collections.eventstore.cluster.plugins.modules import es_upgrade as module
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_upgrade as module
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import upgrade_scan
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import files, migration

@@ -7,7 +7,7 @@ from unittest.mock import MagicMock, Mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_report
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_report
 
 
 @pytest.mark.parametrize("remembered", [[], ["ops"]])

@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import importlib
 import os
 import typing as t
 from types import SimpleNamespace
@@ -17,9 +16,9 @@ from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, TaskFailure
+from tests.plugin_files import import_plugin
 
 ACTIONS = ["es_config", "es_data", "es_watchdog", "es_service", "es_urlacl"]
-PACKAGE = "ansible_collections.eventstore.cluster.plugins.action"
 
 
 @pytest.fixture(params=ACTIONS)
@@ -30,7 +29,7 @@ def make_action(request):
         )
         connection = MagicMock(transport="winrm" if windows else "ssh")
         connection._shell = powershell.ShellModule() if windows else sh.ShellModule()
-        module = importlib.import_module(f"{PACKAGE}.{request.param}")
+        module = import_plugin("action", request.param)
         action = module.ActionModule(
             task=task,
             connection=connection,
@@ -175,7 +174,7 @@ def test_a_warning_that_an_action_adds_does_not_reach_the_list_of_ansible(make_a
     ],
 )
 def test_a_size_has_the_unit_that_fits_it(name, result, said):
-    (line,) = importlib.import_module(f"{PACKAGE}.{name}").ActionModule.describe(None, result)
+    (line,) = import_plugin("action", name).ActionModule.describe(None, result)
     assert said in line
 
 
@@ -197,7 +196,7 @@ def test_a_size_has_the_unit_that_fits_it(name, result, said):
     ],
 )
 def test_a_dry_run_says_what_it_would_do(name, arguments, result, said):
-    action = object.__new__(importlib.import_module(f"{PACKAGE}.{name}").ActionModule)
+    action = object.__new__(import_plugin("action", name).ActionModule)
     action._task = MagicMock(args=arguments, check_mode=True)
     assert list(action.describe(result)) == [said]
 
@@ -213,7 +212,7 @@ def test_a_variable_that_a_task_has_left_out_for_an_undefined_template_is_named(
     """The playbooks write default(omit), which also swallows a misspelt variable of the vault."""
     warnings = []
     monkeypatch.setattr(Display(), "warning", warnings.append)
-    module = importlib.import_module(f"{PACKAGE}.{name}")
+    module = import_plugin("action", name)
     monkeypatch.setattr(module.ActionModule, "act", lambda _self: {})
     templar = MagicMock()
     templar.template.side_effect = AnsibleUndefinedVariable("[{'password': 'secret'}]: 'vault_pasword' is undefined")

@@ -7,7 +7,7 @@ import typing as t
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_backup_find
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_backup_find
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import lookup
 

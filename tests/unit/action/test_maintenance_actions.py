@@ -8,7 +8,8 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_data, es_move_data, es_patch, es_scavenge
+from ansible_collections.eventstore.cluster.plugins.action import es_scavenge
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_data, es_move_data, es_patch
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import logs
 

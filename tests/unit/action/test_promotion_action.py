@@ -13,7 +13,7 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_promotion
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_promotion
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import ClusterInfo, Member
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView, Target, View
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import wait

@@ -8,7 +8,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_restore_step
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_restore_step
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import Result, RunState
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure

@@ -8,7 +8,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_health
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_health
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import health
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import overview
 from tests.doubles.gossip.answers import AWAY, FROZEN, REFUSED, judge, node

@@ -10,7 +10,7 @@ from unittest import mock
 import pytest
 from ansible.errors import AnsibleActionFail, AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.action import es_cut, es_jobs, es_report, es_servers
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_cut, es_jobs, es_report, es_servers
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import backups
 from tests.doubles import pages

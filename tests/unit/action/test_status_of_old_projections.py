@@ -9,7 +9,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_health
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_health
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import health, projections
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target

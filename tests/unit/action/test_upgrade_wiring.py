@@ -8,7 +8,7 @@ from unittest.mock import MagicMock, Mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_health, es_preflight, es_report
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_health, es_preflight, es_report
 from ansible_collections.eventstore.cluster.plugins.filter import es_upgrade_check
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import health
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ServiceError

@@ -27,7 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs i
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import Settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.lease import LeaseHeld
-from ansible_collections.eventstore.cluster.plugins.modules import es_timers
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_timers
 from es_manager import check, jobs
 
 HOUR, DAY = 3600, 86400

@@ -26,7 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs i
     timers,
     units,
 )
-from ansible_collections.eventstore.cluster.plugins.modules import es_timers
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_timers
 from es_manager import check, disks, jobs, metrics
 from tests.unit.es_manager import test_heartbeat
 from tests.unit.es_manager.test_heartbeat import DAY, HOUR, SCHEDULES, Host

@@ -16,7 +16,7 @@ from scripts.offered import is_internal_option, read_promises
 
 ROOT = Path(__file__).parents[3]
 KINDS = ("modules", "filter", "lookup", "inventory")
-PLUGINS = sorted(path for kind in KINDS for path in ROOT.glob(f"plugins/{kind}/*.py"))
+PLUGINS = sorted(path for kind in KINDS for path in ROOT.glob(f"plugins/{kind}/**/*.py"))
 PROMISES = read_promises()
 # The releases that tests/unit/promises describes, the oldest first, and the version of all that they do not have.
 RELEASES, NEXT_RELEASE = list(dict.fromkeys(PROMISES.values())), "2.12.0"
@@ -87,7 +87,7 @@ def find_wrong_versions(owner: str, entries: Spec, inherited: str, is_public: bo
 
 @pytest.mark.parametrize("path", PLUGINS, ids=lambda path: path.stem)
 def test_version_added_names_the_first_release_that_had_it(path: Path) -> None:
-    owner, documentation = f"{path.parent.name} {path.stem}:", read_block(path, "DOCUMENTATION")
+    owner, documentation = f"{path.relative_to(ROOT).parts[1]} {path.stem}:", read_block(path, "DOCUMENTATION")
     is_public = path.stem in FOR_USERS
     first = find_first_release(owner, "" if is_public else documentation["version_added"])
     assert documentation["version_added"] == first
@@ -99,3 +99,5 @@ def test_version_added_names_the_first_release_that_had_it(path: Path) -> None:
 def test_a_plugin_that_is_not_for_the_plays_of_users_says_so(path: Path) -> None:
     is_internal = read_block(path, "DOCUMENTATION")["short_description"].startswith("Internal - ")
     assert is_internal == (path.stem not in FOR_USERS)
+    if path.is_relative_to(ROOT / "plugins/modules"):
+        assert is_internal == (path.parent.name == "internal")

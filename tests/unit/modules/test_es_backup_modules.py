@@ -23,7 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import repository_proof
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import node_upload
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_task
-from ansible_collections.eventstore.cluster.plugins.modules import (
+from ansible_collections.eventstore.cluster.plugins.modules.internal import (
     es_backup_import,
     es_backup_info,
     es_backup_proof,

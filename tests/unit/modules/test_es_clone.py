@@ -12,7 +12,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import clone
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.blueprint import Blueprint
-from ansible_collections.eventstore.cluster.plugins.modules import es_clone
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_clone
 from tests.conftest import RunModule
 from tests.unit.module_utils.recovery.restore.staging import test_clone
 from tests.unit.module_utils.recovery.restore.staging.test_clone import Host, read_files

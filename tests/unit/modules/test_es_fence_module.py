@@ -11,7 +11,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence import firewall
-from ansible_collections.eventstore.cluster.plugins.modules import es_fence
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_fence
 from tests.conftest import RunModule
 from tests.unit.module_utils.deploy.fence.test_fence import make_fence
 

@@ -10,7 +10,7 @@ from unittest import mock
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.patches import Updates
-from ansible_collections.eventstore.cluster.plugins.modules import es_patch
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_patch
 
 
 @pytest.fixture

@@ -12,7 +12,8 @@ import yaml
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import types as gossip
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import HostState, NodeState
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.result_types import Process, ServiceResult
-from ansible_collections.eventstore.cluster.plugins.modules import es_gossip_facts, es_preflight, es_servers, es_service
+from ansible_collections.eventstore.cluster.plugins.modules import es_gossip_facts, es_service
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_preflight, es_servers
 from tests.unit.plugin_utils.windows.test_windows_preflight import controller, look, planned  # noqa: F401 -- a fixture
 
 PREFLIGHT = yaml.safe_load(es_preflight.RETURN)

@@ -9,7 +9,6 @@ Those that need a cluster: plays/test_promises.py.
 from __future__ import annotations
 
 import functools
-import importlib
 import inspect
 import json
 import re
@@ -26,7 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.pla
 from es_manager.metrics import METRICS
 from scripts.offered import read_promises
 from tests import releases
-from tests.conftest import MODULES
+from tests.plugin_files import import_plugin
 from tests.releases import ROOT
 
 PREFIX = "eventstore.cluster."
@@ -110,7 +109,7 @@ def read_spec(module: str, monkeypatch: pytest.MonkeyPatch) -> dict[str, t.Any] 
 
     monkeypatch.setattr(basic.AnsibleModule, "__init__", note)
     try:
-        getattr(importlib.import_module(f"{MODULES}.{module}"), "main", lambda: None)()
+        getattr(import_plugin("modules", module), "main", lambda: None)()
     except SpecSeenError as seen:
         return t.cast("dict[str, t.Any]", seen.args[0])
     return None
@@ -155,7 +154,11 @@ def test_modules_accept_the_arguments_of_the_examples(release: str, monkeypatch:
 @pytest.mark.parametrize("release", releases.COMMITS)
 def test_all_that_the_examples_name_exists(release: str) -> None:
     named = set(re.findall(r"eventstore\.cluster\.(\w+)", str(load_documents(release))))
-    present = {path.stem for pattern in ("plugins/*/*.py", "playbooks/*.yml", "roles/*") for path in ROOT.glob(pattern)}
+    present = {
+        path.stem
+        for pattern in ("plugins/**/es_*.py", "plugins/inventory/*.py", "playbooks/*.yml", "roles/*")
+        for path in ROOT.glob(pattern)
+    }
     assert "es_service" in named
     gone = named - present - {"es"}  # the action group
     assert [name for name in gone if is_promised(release, name) or not name.startswith("es_")] == []
@@ -169,7 +172,7 @@ def test_filters_accept_the_arguments_of_the_examples(release: str) -> None:
         if not is_promised(release, name):
             continue
         keywords = keep_promised(release, name, {keyword.key: keyword for keyword in call.kwargs})
-        plugin = importlib.import_module(f"{MODULES.replace('modules', 'filter')}.{name}")
+        plugin = import_plugin("filter", name)
         signature = inspect.signature(plugin.FilterModule().filters()[name])
         try:
             signature.bind(call.node, *call.args, **keywords)

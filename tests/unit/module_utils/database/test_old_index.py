@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.upgrade import StagedFiles, Upgrade
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.readiness import Readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
-from ansible_collections.eventstore.cluster.plugins.modules import es_upgrade
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_upgrade
 from lab.node import index as stand_in
 from tests.doubles.old_index import make_index, read_files, write_files
 

@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
-from ansible_collections.eventstore.cluster.plugins.modules import es_move_data
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_move_data
 from tests.doubles.database import TABLE, Database, back_up, make_fault
 
 

@@ -18,6 +18,7 @@ from ansible.plugins.loader import connection_loader
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import Login
+from tests.plugin_files import import_plugin
 
 PLUGINS = Path(__file__).parents[4] / "plugins"
 FENCED = ("plugin_utils/common/ansible_internals.py", "module_utils/host/module.py")
@@ -145,11 +146,8 @@ def test_a_login_over_ssh_has_the_shell_of_its_host(shell: str | None, family: s
 
 def test_every_action_can_be_copied_for_another_host() -> None:
     """The copy gets only the arguments that Ansible passes, so a subclass needs defaults for its own."""
-    package = Action.__module__.partition(".plugin_utils.")[0]
-    for path in sorted(Path(ansible_internals.__file__).parents[2].glob("action/es_*.py")):
-        for _name, kind in inspect.getmembers(
-            importlib.import_module(f"{package}.action.{path.stem}"), inspect.isclass
-        ):
+    for path in sorted(Path(ansible_internals.__file__).parents[2].glob("action/**/es_*.py")):
+        for _name, kind in inspect.getmembers(import_plugin("action", path.stem), inspect.isclass):
             if issubclass(kind, Action):
                 given = dict.fromkeys(("task", "connection", "play_context", "loader", "templar", "shared_loader_obj"))
                 inspect.signature(kind).bind(**given)

@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import importlib
 import typing as t
 from pathlib import Path
 from unittest.mock import MagicMock
@@ -13,6 +12,7 @@ from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_plan import es_plan
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
+from tests.plugin_files import import_plugin
 
 ROOT = Path(__file__).parents[4]
 MODULES = ["es_gossip_facts", "es_service", "es_user", "es_master", "es_backup", "es_scavenge", "es_projection"]
@@ -35,7 +35,7 @@ def make_plan(count: int = 3, **of_first: object) -> t.Any:
 def run(module: str, plan: t.Any, written_in: str = "/project/play.yml") -> t.Any:
     """Run a task up to its own work, and return the arguments and the plan with which that would begin."""
     task = MagicMock(async_val=0, check_mode=False, args={"cluster": plan["cluster"]}, get_path=lambda: written_in)
-    plugin = importlib.import_module(f"ansible_collections.eventstore.cluster.plugins.action.{module}")
+    plugin = import_plugin("action", module)
     action = plugin.ActionModule(task, *(MagicMock() for _each in range(5)))
     action.act = lambda: {"arguments": task.args, "plan": action.plan}
     return action.run(task_vars={"inventory_hostname": "es1", "preflight_plan": plan})

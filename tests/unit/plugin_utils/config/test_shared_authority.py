@@ -20,7 +20,7 @@ from ansible.vars.hostvars import HostVars
 from ansible.vars.manager import VariableManager
 from cryptography.hazmat.primitives.asymmetric import rsa
 
-from ansible_collections.eventstore.cluster.plugins.action import es_certificates
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_certificates
 from ansible_collections.eventstore.cluster.plugins.filter.es_plan import es_plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.config import certificates

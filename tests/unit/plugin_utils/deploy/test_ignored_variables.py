@@ -10,7 +10,7 @@ from unittest import mock
 import pytest
 from ansible import context
 
-from ansible_collections.eventstore.cluster.plugins.action import es_preflight
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_preflight
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import ignored
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.describe import describe_planned
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan

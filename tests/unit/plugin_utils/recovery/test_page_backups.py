@@ -7,7 +7,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_jobs
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_jobs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.backups import Fact
 from tests.doubles.pages import Reader, backup, backups_page, span
 

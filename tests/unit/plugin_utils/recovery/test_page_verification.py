@@ -10,7 +10,7 @@ from unittest.mock import MagicMock
 import pytest
 from ansible.errors import AnsibleActionFail
 
-from ansible_collections.eventstore.cluster.plugins.action import es_verify
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_verify
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import structure
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import verify_data
 from tests.doubles import corruption, logs

@@ -10,7 +10,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_preflight
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_preflight
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, read_remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import all_machines
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan

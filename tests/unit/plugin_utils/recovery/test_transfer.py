@@ -20,7 +20,7 @@ from unittest import mock
 import pytest
 from ansible.plugins.loader import become_loader, get_shell_plugin
 
-from ansible_collections.eventstore.cluster.plugins.action import es_inspect
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_inspect
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     CorruptionError,

@@ -10,7 +10,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action.es_servers import ActionModule
+from ansible_collections.eventstore.cluster.plugins.action.internal.es_servers import ActionModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import peers, preflight
@@ -25,7 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.provide
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import planned
-from ansible_collections.eventstore.cluster.plugins.modules import es_servers
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_servers
 from tests.doubles.database import Database
 
 

@@ -8,7 +8,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_preflight
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_preflight
 from ansible_collections.eventstore.cluster.plugins.filter import es_plan_for
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import tolerated_problems
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan

@@ -31,7 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     rebuild,
     verification,
 )
-from ansible_collections.eventstore.cluster.plugins.modules import es_backup_proof
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_backup_proof
 from es_manager import jobs
 from tests.doubles import logs
 

@@ -29,7 +29,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import drill, drill_node
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import repository_proof, results
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import verification
-from ansible_collections.eventstore.cluster.plugins.modules import es_backup_proof
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_backup_proof
 from tests.doubles.shared_repository import Bucket, Site
 from tests.unit.module_utils.recovery.exporting.test_drill import run_playbook, set_up, verify
 

@@ -17,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import undo
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.blueprint import Blueprint
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import node_restore
-from ansible_collections.eventstore.cluster.plugins.modules.es_restore import ARGUMENTS
+from ansible_collections.eventstore.cluster.plugins.modules.internal.es_restore import ARGUMENTS
 from tests.doubles import logs
 from tests.doubles.corruption import flip, renew_checksum
 from tests.doubles.imports import import_copy

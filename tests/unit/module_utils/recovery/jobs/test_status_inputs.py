@@ -10,12 +10,12 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_cut
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_cut
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import mounts
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import continuous, health, results
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings
-from ansible_collections.eventstore.cluster.plugins.modules import es_repository
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_repository
 from tests.doubles.shared_repository import Bucket, bucket
 
 if t.TYPE_CHECKING:

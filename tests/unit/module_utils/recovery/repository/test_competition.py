@@ -11,7 +11,7 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_backup_find
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_backup_find
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import lookup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (

@@ -11,7 +11,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_repository as action_plugin
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_repository as action_plugin
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, StorageError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     settings,
     storage,
 )
-from ansible_collections.eventstore.cluster.plugins.modules import es_repository
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_repository
 from tests.doubles.backup_repository import PASSPHRASE, also_with_rclone, create, make_settings, needs_rclone
 from tests.doubles.memory_storage import locate
 

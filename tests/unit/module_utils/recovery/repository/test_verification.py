@@ -7,7 +7,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action.es_backup_proof import ActionModule
+from ansible_collections.eventstore.cluster.plugins.action.internal.es_backup_proof import ActionModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import CorruptionError, StorageError
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
@@ -17,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     verification,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.expiry import expire
-from ansible_collections.eventstore.cluster.plugins.modules import es_backup_proof
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_backup_proof
 from tests.doubles import backup_repository
 from tests.doubles.database import back_up
 from tests.doubles.memory_storage import add_backup, add_segment, connect, locate, make_manifest, name_epoch

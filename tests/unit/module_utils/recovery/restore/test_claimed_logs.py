@@ -8,7 +8,7 @@ import shutil
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_backup_find
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_backup_find
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy

@@ -12,7 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import export
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_task
-from ansible_collections.eventstore.cluster.plugins.modules import es_backup_export, es_backup_proof, es_cut
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_backup_export, es_backup_proof, es_cut
 from tests.doubles.shared_repository import Bucket
 
 

@@ -10,7 +10,7 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_backup_find
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_backup_find
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import records
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import lookup

@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import pro
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import full_copy
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import node_restore as operation
-from ansible_collections.eventstore.cluster.plugins.modules.es_restore import ARGUMENTS
+from ansible_collections.eventstore.cluster.plugins.modules.internal.es_restore import ARGUMENTS
 from tests.doubles.database import TABLE, Database, back_up, sign
 from tests.kills import each_kill
 

@@ -25,7 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
     node_restore,
     planner,
 )
-from ansible_collections.eventstore.cluster.plugins.modules.es_restore import ARGUMENTS
+from ansible_collections.eventstore.cluster.plugins.modules.internal.es_restore import ARGUMENTS
 from tests.doubles import logs
 from tests.doubles.database import make_fault
 from tests.doubles.logs import Writer

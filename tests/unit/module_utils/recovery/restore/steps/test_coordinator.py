@@ -10,7 +10,7 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action.es_restore_step import choose_coordinator
+from ansible_collections.eventstore.cluster.plugins.action.internal.es_restore_step import choose_coordinator
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import transport
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import MANIFEST

@@ -25,7 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import source_choice, spans
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import Source
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import cut_task, planner
-from ansible_collections.eventstore.cluster.plugins.modules import es_cut
+from ansible_collections.eventstore.cluster.plugins.modules.internal import es_cut
 from tests.conftest import RunModule
 from tests.doubles import logs
 from tests.doubles.database import make_fault

@@ -31,7 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import node_restore
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
-from ansible_collections.eventstore.cluster.plugins.modules.es_restore import ARGUMENTS
+from ansible_collections.eventstore.cluster.plugins.modules.internal.es_restore import ARGUMENTS
 from tests.doubles.corruption import flip, point, read_position
 from tests.doubles.database import TABLE, Database, back_up
 from tests.doubles.gossip import answers

@@ -9,7 +9,7 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action import es_jobs
+from ansible_collections.eventstore.cluster.plugins.action.internal import es_jobs
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, lookup, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import segment_list
