@@ -3,6 +3,6 @@
 
 from __future__ import annotations
 
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.startup import prepare_controller
+from ..plugin_utils.common.startup import prepare_controller
 
 prepare_controller()

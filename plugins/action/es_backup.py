@@ -7,19 +7,19 @@ import functools
 import os
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import mounts
-from ansible_collections.eventstore.cluster.plugins.modules.es_backup import ARGUMENTS
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Result, TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import transfer
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.stop_lock import ExclusiveAction
+from ..module_utils.common.errors import EventStoreError
+from ..module_utils.common.space import format_byte_size
+from ..module_utils.recovery.backup import mounts
+from ..modules.es_backup import ARGUMENTS
+from ..plugin_utils.common.action import Result, TaskFailure
+from ..plugin_utils.common.terminal import show
+from ..plugin_utils.recovery import transfer
+from ..plugin_utils.service.stop_lock import ExclusiveAction
 
 if t.TYPE_CHECKING:
     from pathlib import Path
 
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ..plugin_utils.common.windows_host import WindowsHost
 
 
 class ActionModule(ExclusiveAction):
@@ -37,14 +37,14 @@ class ActionModule(ExclusiveAction):
     def run_on_windows(self) -> Result:
         if self._task.args.get("repository"):
             raise TaskFailure("no backup was made: a backup repository needs Linux")
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import windows_host
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import backups
+        from ..plugin_utils.common import windows_host
+        from ..plugin_utils.windows import backups
 
         fetch = functools.partial(backups.fetch_backup, windows_host.WindowsHost(self, self.host, check_mode=False))
         return self._fetch(super().run_on_windows(), fetch)
 
     def on_windows(self, host: WindowsHost) -> Result:
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import backups
+        from ..plugin_utils.windows import backups
 
         return backups.make_backup(host, self.read_arguments(ARGUMENTS))
 

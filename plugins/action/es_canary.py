@@ -3,16 +3,11 @@
 
 from __future__ import annotations
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import canary, nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    USER,
-    Arguments,
-    ControllerAction,
-    Result,
-)
+from ..module_utils.cluster.admin import canary, nodes
+from ..module_utils.cluster.admin.client import Admin
+from ..module_utils.cluster.gossip import query
+from ..module_utils.common.errors import EventStoreError
+from ..plugin_utils.common.action import USER, Arguments, ControllerAction, Result
 
 
 class ActionModule(ControllerAction):

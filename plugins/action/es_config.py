@@ -7,14 +7,14 @@ import typing as t
 
 from ansible.module_utils.basic import FILE_COMMON_ARGUMENTS
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import secret
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.files import task
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.files.wanted import list_file_params
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
+from ..module_utils.common import secret
+from ..module_utils.common.errors import EventStoreError
+from ..module_utils.config.files import task
+from ..module_utils.config.files.wanted import list_file_params
+from ..plugin_utils.common.action import HostAction, Result, TaskFailure
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ..plugin_utils.common.windows_host import WindowsHost
 
 # The options for files that have no effect on Windows.
 _POSIX = {name: {"type": "raw"} for name in FILE_COMMON_ARGUMENTS}
@@ -29,8 +29,8 @@ class ActionModule(HostAction):
     task: t.Any = task
 
     def on_windows(self, host: WindowsHost) -> Result:
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import refuse_options
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import files
+        from ..plugin_utils.common.windows_host import refuse_options
+        from ..plugin_utils.windows import files
 
         params = self.read_arguments({**_POSIX, **self.task.ARGUMENTS}, **self.task.RULES)
         refuse_options(params, *_POSIX)

@@ -8,24 +8,14 @@ import typing as t
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.archive import (
-    check_checksum,
-    check_url,
-    compute_checksum,
-    open_archive,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.installed import parse_given_checksum
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.task import ARGUMENTS, RULES
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    Arguments,
-    HostAction,
-    Result,
-    TaskFailure,
-)
+from ..module_utils.common.errors import EventStoreError
+from ..module_utils.deploy.software.archive import check_checksum, check_url, compute_checksum, open_archive
+from ..module_utils.deploy.software.installed import parse_given_checksum
+from ..module_utils.deploy.software.task import ARGUMENTS, RULES
+from ..plugin_utils.common.action import Arguments, HostAction, Result, TaskFailure
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ..plugin_utils.common.windows_host import WindowsHost
 
 
 class ActionModule(HostAction):
@@ -80,7 +70,7 @@ class ActionModule(HostAction):
             raise TaskFailure(f"Put the file there, or fix the path: {error}") from None
 
     def on_windows(self, host: WindowsHost) -> Result:
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import distribution
+        from ..plugin_utils.windows import distribution
 
         params = self.read_arguments(ARGUMENTS, **RULES)
         return distribution.Distribution(host, params, self._find).bring_to(params["state"])

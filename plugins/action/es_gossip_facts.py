@@ -10,37 +10,27 @@ import typing as t
 from ansible.errors import AnsibleError
 from ansible.utils.display import Display
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.facts import (
+from ..module_utils.cluster.gossip import query
+from ..module_utils.cluster.gossip.facts import (
     ARGUMENT_SPEC,
     ConditionNotMet,
     build_not_met_result,
     gather,
     warn_of_unread_quorum,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.progress import Progress
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import (
-    GossipFacts,
-    MasterFacts,
-    ServerFacts,
-    ViewFacts,
-    get_gossip,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
-    Plan,
-    list_voting_nodes,
-    map_node_roles,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import waits
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster import endpoint_hosts
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.refusals import is_ours
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import router
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
+from ..module_utils.cluster.gossip.progress import Progress
+from ..module_utils.cluster.gossip.types import GossipFacts, MasterFacts, ServerFacts, ViewFacts, get_gossip
+from ..module_utils.cluster.gossip.view import ClusterView
+from ..module_utils.common.errors import EventStoreError
+from ..module_utils.config import addresses
+from ..module_utils.config.plan_types import Plan, list_voting_nodes, map_node_roles
+from ..module_utils.deploy.plan import waits
+from ..module_utils.deploy.plan.lost import list_lost
+from ..plugin_utils.cluster import endpoint_hosts
+from ..plugin_utils.common.action import HostAction, Result, TaskFailure
+from ..plugin_utils.common.refusals import is_ours
+from ..plugin_utils.common.remote import router
+from ..plugin_utils.common.terminal import show
 
 
 class ActionModule(HostAction):

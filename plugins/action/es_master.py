@@ -6,22 +6,17 @@ from __future__ import annotations
 import functools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election, query
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import SEE_STATUS, Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import handover
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster import endpoint_hosts
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    USER,
-    Arguments,
-    ControllerAction,
-    Result,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import WAIT_S, Operator
+from ..module_utils.cluster.admin import nodes
+from ..module_utils.cluster.gossip import election, query
+from ..module_utils.common.errors import SEE_STATUS, Problem, ServiceError
+from ..module_utils.service.stopping import handover
+from ..plugin_utils.cluster import endpoint_hosts
+from ..plugin_utils.common.action import USER, Arguments, ControllerAction, Result
+from ..plugin_utils.common.terminal import show
+from ..plugin_utils.service.switchover import WAIT_S, Operator
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView, ServerView
+    from ..module_utils.cluster.gossip.view import ClusterView, ServerView
 
 
 class ActionModule(ControllerAction):

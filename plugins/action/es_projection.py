@@ -3,10 +3,10 @@
 
 from __future__ import annotations
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import projection_definitions
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster.definitions import NODES, DefinitionsAction
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster.query_files import read_projections
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Arguments
+from ..module_utils.cluster.admin import projection_definitions
+from ..plugin_utils.cluster.definitions import NODES, DefinitionsAction
+from ..plugin_utils.cluster.query_files import read_projections
+from ..plugin_utils.common.action import Arguments
 
 
 class ActionModule(DefinitionsAction):

@@ -5,16 +5,16 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import read_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.last_verification import CORRUPT
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import settings, units
-from ansible_collections.eventstore.cluster.plugins.modules.es_scavenge import ARGUMENTS
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Result
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.stop_lock import ExclusiveAction
+from ..module_utils.common.quantities import read_size
+from ..module_utils.common.space import format_byte_size
+from ..module_utils.database.integrity.last_verification import CORRUPT
+from ..module_utils.recovery.jobs import settings, units
+from ..modules.es_scavenge import ARGUMENTS
+from ..plugin_utils.common.action import Result
+from ..plugin_utils.service.stop_lock import ExclusiveAction
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ..plugin_utils.common.windows_host import WindowsHost
 
 GROWTH = (
     "it freed less than was added: clients go on writing, rewritten chunks gain a map of their records, and from 22.10 "
@@ -48,7 +48,7 @@ class ActionModule(ExclusiveAction):
         return result
 
     def on_windows(self, host: WindowsHost) -> Result:
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import scavenge
+        from ..plugin_utils.windows import scavenge
 
         return scavenge.scavenge_node(host, self.read_arguments(ARGUMENTS))
 

@@ -3,9 +3,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import streams
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster.definitions import NODES, DefinitionsAction
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Arguments
+from ..module_utils.cluster.admin import streams
+from ..plugin_utils.cluster.definitions import NODES, DefinitionsAction
+from ..plugin_utils.common.action import Arguments
 
 
 class ActionModule(DefinitionsAction):

@@ -5,13 +5,13 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import script, urlacl
-from ansible_collections.eventstore.cluster.plugins.modules.es_urlacl import ARGUMENTS, RULES
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Arguments, HostAction, Result
+from ..module_utils.common.errors import HostError
+from ..module_utils.host.windows import script, urlacl
+from ..modules.es_urlacl import ARGUMENTS, RULES
+from ..plugin_utils.common.action import Arguments, HostAction, Result
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ..plugin_utils.common.windows_host import WindowsHost
 
 
 class ActionModule(HostAction):

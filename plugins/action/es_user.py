@@ -5,15 +5,11 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import nodes, users
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import PLAIN, fetch_versions
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    Arguments,
-    ControllerAction,
-    Result,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.passwords import require_typed_passwords
+from ..module_utils.cluster.admin import nodes, users
+from ..module_utils.cluster.admin.client import PLAIN, fetch_versions
+from ..module_utils.cluster.gossip import query
+from ..plugin_utils.common.action import Arguments, ControllerAction, Result
+from ..plugin_utils.common.passwords import require_typed_passwords
 
 
 class ActionModule(ControllerAction):

@@ -3,8 +3,8 @@
 
 from __future__ import annotations
 
-from ansible_collections.eventstore.cluster.plugins.action import es_config
-from ansible_collections.eventstore.cluster.plugins.modules import es_watchdog
+from ..modules import es_watchdog
+from . import es_config
 
 
 class ActionModule(es_config.ActionModule):

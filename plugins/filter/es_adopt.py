@@ -9,16 +9,11 @@ import typing as t
 
 import yaml
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import is_ip
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ProblemFacts, format_problem_lines
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import tells_of_secret
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.adopt import (
-    adopt,
-    adopt_volume,
-    find_common_variables,
-    find_unplaced_hosts,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import addresses, router
+from ..module_utils.common.endpoint import is_ip
+from ..module_utils.common.errors import ProblemFacts, format_problem_lines
+from ..module_utils.common.secret import tells_of_secret
+from ..module_utils.deploy.plan.adopt import adopt, adopt_volume, find_common_variables, find_unplaced_hosts
+from ..plugin_utils.common.remote import addresses, router
 
 DOCUMENTATION = r"""
 name: es_adopt

@@ -8,11 +8,11 @@ import typing as t
 from ansible.errors import AnsibleFilterError
 from ansible.utils.display import Display
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.source_node import choose_next
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.source_reasons import list_reasons
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
+from ..module_utils.cluster.gossip.types import ClusterFacts
+from ..module_utils.common.errors import EventStoreError
+from ..module_utils.recovery.backup.source_node import choose_next
+from ..module_utils.recovery.backup.source_reasons import list_reasons
+from ..plugin_utils.common.terminal import show
 
 Hosts = t.Sequence[str]
 

@@ -5,11 +5,9 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
-    collect_preflight_results,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.following import follow_record
+from ..module_utils.config.plan_types import Plan
+from ..module_utils.deploy.checks.all_machines import collect_preflight_results
+from ..module_utils.deploy.deployed.following import follow_record
 
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import services
+from ..module_utils.deploy.plan import services
 
 DOCUMENTATION = r"""
 name: es_files

@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ProblemFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import check_group
+from ..module_utils.common.errors import ProblemFacts
+from ..module_utils.deploy.plan.group import check_group
 
 Hosts = t.Sequence[str]
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import get_gossip
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.waits import list_late_nodes
+from ..module_utils.cluster.gossip.types import get_gossip
+from ..module_utils.deploy.plan.waits import list_late_nodes
 
 DOCUMENTATION = r"""
 name: es_leader_last

@@ -5,11 +5,11 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.hosts import parse_hosts
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import lost
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook_options import Given, list_typed
+from ..module_utils.common.errors import Problem
+from ..module_utils.common.playbooks.hosts import parse_hosts
+from ..module_utils.config.plan_types import Plan
+from ..module_utils.deploy.plan import lost
+from ..plugin_utils.common.playbook_options import Given, list_typed
 
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 

@@ -5,14 +5,10 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ProblemFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
-    collect_preflight_results,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.machine_problems import (
-    find_machine_problems,
-)
+from ..module_utils.common.errors import ProblemFacts
+from ..module_utils.config.plan_types import Plan
+from ..module_utils.deploy.checks.all_machines import collect_preflight_results
+from ..module_utils.deploy.reports.machine_problems import find_machine_problems
 
 Hosts = t.Sequence[str]
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]

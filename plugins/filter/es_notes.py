@@ -5,10 +5,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
-    collect_preflight_results,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import summary
+from ..module_utils.deploy.checks.all_machines import collect_preflight_results
+from ..module_utils.deploy.reports import summary
 
 Hosts = t.Sequence[str]
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]

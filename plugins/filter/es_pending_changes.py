@@ -5,13 +5,11 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ProblemFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
-    collect_preflight_results,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.changes import check_pending_changes
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence.keeping import check_fence
+from ..module_utils.common.errors import ProblemFacts
+from ..module_utils.config.plan_types import Plan
+from ..module_utils.deploy.checks.all_machines import collect_preflight_results
+from ..module_utils.deploy.deployed.changes import check_pending_changes
+from ..module_utils.deploy.fence.keeping import check_fence
 
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 

@@ -11,27 +11,21 @@ from ansible.errors import AnsibleFilterError
 from ansible.utils.display import Display
 from jinja2 import Undefined
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import TopologyError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import warn_of_default_name
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.prefixes import warn_of_prefixes
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.requested_version import (
-    note_assumed_version,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import (
-    ANSIBLE_VARIABLES,
-    PREFIX,
-    SECRETS,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.ansible_internals import is_vaulted
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_line import read_command_line
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.plan_problems import attach_problems
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import addresses
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import HostVars
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import ignored_variables
+from ..module_utils.common.errors import TopologyError
+from ..module_utils.config.plan_types import Plan
+from ..module_utils.deploy.plan.group import warn_of_default_name
+from ..module_utils.deploy.plan.plan import plan
+from ..module_utils.deploy.plan.prefixes import warn_of_prefixes
+from ..module_utils.deploy.plan.requested_version import note_assumed_version
+from ..module_utils.deploy.plan.variables import ANSIBLE_VARIABLES, PREFIX, SECRETS
+from ..plugin_utils.common import ansible_internals
+from ..plugin_utils.common.ansible_internals import is_vaulted
+from ..plugin_utils.common.command_line import read_command_line
+from ..plugin_utils.common.plan_problems import attach_problems
+from ..plugin_utils.common.remote import addresses
+from ..plugin_utils.common.remote.logins import HostVars
+from ..plugin_utils.common.vaulted import decrypt
+from ..plugin_utils.deploy import ignored_variables
 
 # Before 2.19, a template with an undefined variable stays as it is. From 2.19 on, remaining braces are literal.
 UNDEFINED_STAY = not ansible_internals.HAS_TAGS

@@ -7,16 +7,13 @@ import typing as t
 
 from ansible.utils.display import Display
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import format_problem_lines
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import tolerated_problems, unmanaged
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import abandoned
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import support
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.plan_problems import (
-    attach_problems,
-    detach_problems,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import patches
+from ..module_utils.common.errors import format_problem_lines
+from ..module_utils.config.plan_types import Plan
+from ..module_utils.deploy.plan import tolerated_problems, unmanaged
+from ..module_utils.deploy.upgrade import abandoned
+from ..module_utils.host.windows import support
+from ..plugin_utils.common.plan_problems import attach_problems, detach_problems
+from ..plugin_utils.windows import patches
 
 DOCUMENTATION = r"""
 name: es_plan_for

@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ProblemFacts, format_problem_lines
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.refusals import read_full_message
+from ..module_utils.common.errors import ProblemFacts, format_problem_lines
+from ..plugin_utils.common.refusals import read_full_message
 
 DOCUMENTATION = r"""
 name: es_problems

@@ -5,16 +5,14 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.hosts import parse_hosts
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import index_seen_nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
-    collect_preflight_results,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import index_own_nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import recovery
+from ..module_utils.cluster.gossip.types import ClusterFacts
+from ..module_utils.common.playbooks.hosts import parse_hosts
+from ..module_utils.config.plan_types import Plan
+from ..module_utils.database.identity import index_seen_nodes
+from ..module_utils.deploy.checks.all_machines import collect_preflight_results
+from ..module_utils.deploy.deployed.types import index_own_nodes
+from ..module_utils.deploy.plan.lost import list_lost
+from ..module_utils.deploy.reports import recovery
 
 DOCUMENTATION = r"""
 name: es_recovery

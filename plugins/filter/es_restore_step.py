@@ -4,14 +4,12 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity, move_aside
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
-    collect_preflight_results,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import resumption
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.deprecation import deprecate_filter
+from ..module_utils.common.errors import Problem
+from ..module_utils.config.plan_types import Plan
+from ..module_utils.database import identity, move_aside
+from ..module_utils.deploy.checks.all_machines import collect_preflight_results
+from ..module_utils.recovery.restore.steps import resumption
+from ..plugin_utils.common.deprecation import deprecate_filter
 
 DOCUMENTATION = r"""
 name: es_restore_step

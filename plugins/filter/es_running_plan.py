@@ -5,13 +5,11 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.filter.es_plan import es_plan as planned
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
-    collect_preflight_results,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import encryption
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.deprecation import deprecate_filter
+from ..module_utils.config.plan_types import Plan
+from ..module_utils.deploy.checks.all_machines import collect_preflight_results
+from ..module_utils.deploy.upgrade import encryption
+from ..plugin_utils.common.deprecation import deprecate_filter
+from .es_plan import es_plan as planned
 
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 

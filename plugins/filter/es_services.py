@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan, Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import services
+from ..module_utils.config.plan_types import MachinePlan, Plan
+from ..module_utils.deploy.plan import services
 
 DOCUMENTATION = r"""
 name: es_services

@@ -5,9 +5,9 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import summary
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.deprecation import deprecate_filter
+from ..module_utils.config.plan_types import Plan
+from ..module_utils.deploy.reports import summary
+from ..plugin_utils.common.deprecation import deprecate_filter
 
 Hosts = t.Sequence[str]
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]

@@ -5,10 +5,10 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import overview
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.deprecation import deprecate_filter
+from ..module_utils.cluster.gossip.types import ClusterFacts
+from ..module_utils.config.plan_types import Plan
+from ..module_utils.deploy.reports import overview
+from ..plugin_utils.common.deprecation import deprecate_filter
 
 DOCUMENTATION = r"""
 name: es_table

@@ -6,15 +6,13 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.options import NAMES
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
-    collect_preflight_results,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import refusals
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_line import read_command_line
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook_options import Given, list_typed
+from ..module_utils.cluster.gossip.types import ClusterFacts
+from ..module_utils.common.playbooks.options import NAMES
+from ..module_utils.config.plan_types import Plan
+from ..module_utils.deploy.checks.all_machines import collect_preflight_results
+from ..module_utils.deploy.upgrade import refusals
+from ..plugin_utils.common.command_line import read_command_line
+from ..plugin_utils.common.playbook_options import Given, list_typed
 
 Hosts = t.Sequence[str]
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]

@@ -7,10 +7,10 @@ import textwrap
 import typing as t
 from datetime import datetime, timezone
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import format_problem_lines
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import report, support
+from ..module_utils.cluster.gossip.types import ClusterFacts
+from ..module_utils.common.errors import format_problem_lines
+from ..module_utils.config.plan_types import Plan
+from ..module_utils.deploy.upgrade import report, support
 
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import status
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.deprecation import deprecate_filter
+from ..module_utils.deploy.upgrade import status
+from ..plugin_utils.common.deprecation import deprecate_filter
 
 DOCUMENTATION = r"""
 name: es_upgrade_stand

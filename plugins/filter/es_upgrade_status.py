@@ -5,12 +5,10 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
-    collect_preflight_results,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import status
+from ..module_utils.cluster.gossip.types import ClusterFacts
+from ..module_utils.config.plan_types import Plan
+from ..module_utils.deploy.checks.all_machines import collect_preflight_results
+from ..module_utils.deploy.upgrade import status
 
 Hosts = t.Sequence[str]
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]

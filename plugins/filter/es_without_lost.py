@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import read_all_hosts
+from ..module_utils.deploy.plan.lost import list_lost
+from ..plugin_utils.common.remote.logins import read_all_hosts
 
 DOCUMENTATION = r"""
 name: es_without_lost

@@ -113,13 +113,9 @@ from ansible.errors import AnsibleError, AnsibleParserError
 from ansible.plugins.inventory import BaseInventoryPlugin, Cacheable, Constructable
 from ansible.vars.plugins import get_vars_from_inventory_sources
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.machines import (
-    Machine,
-    gather,
-    group_by_machine,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import GossipFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
+from ..module_utils.cluster.gossip.machines import Machine, gather, group_by_machine
+from ..module_utils.cluster.gossip.types import GossipFacts
+from ..module_utils.common.errors import EventStoreError
 
 SUFFIXES = tuple(f"{stem}.{end}" for stem in ("gossip", "eventstore") for end in ("yml", "yaml"))
 

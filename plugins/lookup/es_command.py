@@ -30,16 +30,12 @@ import typing as t
 
 from ansible.utils.display import Display
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.hosts import parse_hosts
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import get_rules
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import VARIABLE as GROUP
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_line import read_command_line
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook_options import (
-    Given,
-    OptionLookup,
-    check_options,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import ignored_variables
+from ..module_utils.common.playbooks.hosts import parse_hosts
+from ..module_utils.common.playbooks.table import get_rules
+from ..module_utils.deploy.plan.group import VARIABLE as GROUP
+from ..plugin_utils.common.command_line import read_command_line
+from ..plugin_utils.common.playbook_options import Given, OptionLookup, check_options
+from ..plugin_utils.deploy import ignored_variables
 
 
 class LookupModule(OptionLookup):

@@ -35,7 +35,7 @@ import typing as t
 
 from ansible.plugins.lookup import LookupBase
 
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.zipapp import manager
+from ..plugin_utils.common.zipapp import manager
 
 
 class LookupModule(LookupBase):

@@ -31,8 +31,8 @@ import typing as t
 
 from ansible.plugins.lookup import LookupBase
 
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
+from ..plugin_utils.common import ansible_internals
+from ..plugin_utils.common.remote import notes
 
 # The last key and value, a line each. Workers inherit this memory from the main process (see startup.py).
 # It is not a file, because a plan holds secrets. Only the pages that are written take up space.

@@ -28,7 +28,7 @@ _raw:
   elements: raw
 """
 
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook_options import Given, OptionLookup
+from ..plugin_utils.common.playbook_options import Given, OptionLookup
 
 
 class LookupModule(OptionLookup):

@@ -148,10 +148,10 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import node_upload
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import job_lock
+from ..module_utils.host.module import finish
+from ..module_utils.recovery.backup import store
+from ..module_utils.recovery.repository import node_upload
+from ..module_utils.service.stopping import job_lock
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     **job_lock.ARGUMENTS,

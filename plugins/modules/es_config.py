@@ -244,8 +244,8 @@ backup_file:
   sample: /etc/eventstore/database.yaml.2042.2026-11-23@06:12:00~
 """
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.files.task import ARGUMENTS, RULES, run
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish, require_yaml
+from ..module_utils.config.files.task import ARGUMENTS, RULES, run
+from ..module_utils.host.module import DiscreetModule, finish, require_yaml
 
 
 def main() -> None:

@@ -165,8 +165,8 @@ removed:
   sample: [/opt/eventstore/3.3.1]
 """
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.task import ARGUMENTS, RULES, run
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish
+from ..module_utils.deploy.software.task import ARGUMENTS, RULES, run
+from ..module_utils.host.module import DiscreetModule, finish
 
 
 def main() -> None:

@@ -375,14 +375,9 @@ ansible_facts:
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.facts import (
-    ARGUMENT_SPEC,
-    ConditionNotMet,
-    build_not_met_result,
-    gather,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
+from ..module_utils.cluster.gossip import query
+from ..module_utils.cluster.gossip.facts import ARGUMENT_SPEC, ConditionNotMet, build_not_met_result, gather
+from ..module_utils.common.errors import EventStoreError
 
 
 def main() -> None:

@@ -75,13 +75,10 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import commands
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.files import posix
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.files.wanted import (
-    desire_watchdog,
-    refuse_damaged_watchdog,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
+from ..module_utils.config import commands
+from ..module_utils.config.files import posix
+from ..module_utils.config.files.wanted import desire_watchdog, refuse_damaged_watchdog
+from ..module_utils.host.module import finish
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "path": {"type": "path", "required": True},

@@ -5,19 +5,14 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import backlogs
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.nodes import ClusterPoller
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    USER,
-    Arguments,
-    ControllerAction,
-    Result,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import WAIT_S, Operator
+from ...module_utils.cluster.admin import backlogs
+from ...module_utils.cluster.admin.nodes import ClusterPoller
+from ...module_utils.cluster.gossip import query
+from ...module_utils.common import server_traits
+from ...module_utils.common.errors import EventStoreError
+from ...plugin_utils.common.action import USER, Arguments, ControllerAction, Result
+from ...plugin_utils.common.terminal import show
+from ...plugin_utils.service.switchover import WAIT_S, Operator
 
 
 class ActionModule(ControllerAction):

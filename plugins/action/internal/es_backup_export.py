@@ -3,9 +3,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.repository_access import build_arguments
+from ...plugin_utils.common.action import HostAction, Result
+from ...plugin_utils.common.terminal import show
+from ...plugin_utils.recovery.repository_access import build_arguments
 
 
 class ActionModule(HostAction):

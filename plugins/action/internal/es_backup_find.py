@@ -7,45 +7,23 @@ import time
 import typing as t
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Problem,
-    ServiceError,
-    read_problem,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import NodeState
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity, move_aside
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
-    collect_preflight_results,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, lookup, store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.lookup import CONTESTED
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import (
-    resumption,
-    stale_restores,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.preferences import (
-    Rule,
-    pick_latest,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    Arguments,
-    ControllerAction,
-    Result,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_line import (
-    CommandLine,
-    read_command_line,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook_options import (
-    check_options,
-    read_given,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import backups, restore_commands
+from ...module_utils.common.errors import Problem, ServiceError, read_problem
+from ...module_utils.common.sentences import join_names
+from ...module_utils.config.state_types import NodeState
+from ...module_utils.database import identity, move_aside
+from ...module_utils.database.lineage import History
+from ...module_utils.database.restore_name import RestoreName
+from ...module_utils.deploy.checks.all_machines import collect_preflight_results
+from ...module_utils.recovery.backup import catalog, lookup, store
+from ...module_utils.recovery.backup.lookup import CONTESTED
+from ...module_utils.recovery.repository.log_name import LogName
+from ...module_utils.recovery.restore.steps import resumption, stale_restores
+from ...module_utils.recovery.restore.stored.preferences import Rule, pick_latest
+from ...plugin_utils.common.action import Arguments, ControllerAction, Result
+from ...plugin_utils.common.command_line import CommandLine, read_command_line
+from ...plugin_utils.common.playbook_options import check_options, read_given
+from ...plugin_utils.common.terminal import show
+from ...plugin_utils.recovery import backups, restore_commands
 
 
 class ActionModule(ControllerAction):

@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.importing.imported_backup import format_result
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
+from ...module_utils.recovery.importing.imported_backup import format_result
+from ...plugin_utils.common.action import HostAction, Result
 
 
 class ActionModule(HostAction):

@@ -7,19 +7,19 @@ import typing as t
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError
-from ansible_collections.eventstore.cluster.plugins.modules.internal.es_backup_info import ARGUMENTS
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
+from ...module_utils.common.errors import HostError
+from ...modules.internal.es_backup_info import ARGUMENTS
+from ...plugin_utils.common.action import HostAction, Result
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ...plugin_utils.common.windows_host import WindowsHost
 
 
 class ActionModule(HostAction):
     """Runs the module es_backup_info on a POSIX host, or on Windows does its work from here."""
 
     def on_windows(self, host: WindowsHost) -> Result:
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import backups
+        from ...plugin_utils.windows import backups
 
         params = self.read_arguments(ARGUMENTS)
         if params["command"]:

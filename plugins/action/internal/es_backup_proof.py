@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import repository_access
+from ...plugin_utils.common.action import HostAction, Result
+from ...plugin_utils.recovery import repository_access
 
 
 class ActionModule(HostAction):

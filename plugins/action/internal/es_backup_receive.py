@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction
+from ...plugin_utils.common.action import HostAction
 
 
 class ActionModule(HostAction):

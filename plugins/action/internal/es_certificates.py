@@ -8,56 +8,33 @@ import typing as t
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query, view
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    ConfigError,
-    EventStoreError,
-    Problem,
-    format_problem_lines,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep, tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import (
-    Certificate,
-    CertificateFacts,
-    parse_pem_blocks,
-    read,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.tls import ENDINGS
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.server_traits import RELEASES
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import leftovers
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import checks, sets
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates.sets import Certificates
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Found, build_settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import Fence
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence import record
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence.keeping import check_all_seen
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.keys import KEY_PATH
-from ansible_collections.eventstore.cluster.plugins.modules.internal.es_certificates import ARGUMENTS, RULES, run
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals, own_group
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    Arguments,
-    HostAction,
-    Result,
-    TaskFailure,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.config.certificate_folder import (
-    Folder,
-    find_folder,
-    has_key_for,
-    make_authority,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.config.certificates import (
-    HAS_CRYPTOGRAPHY,
-    require_cryptography,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.config.shared_authority import SharedAuthority
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import fence as fences
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import own_play
+from ...module_utils.cluster.gossip import query, view
+from ...module_utils.common.errors import ConfigError, EventStoreError, Problem, format_problem_lines
+from ...module_utils.common.http import sweep, tls
+from ...module_utils.common.http.certificate import Certificate, CertificateFacts, parse_pem_blocks, read
+from ...module_utils.common.http.tls import ENDINGS
+from ...module_utils.common.server_traits import RELEASES
+from ...module_utils.config import leftovers
+from ...module_utils.config.certificates import checks, sets
+from ...module_utils.config.certificates.sets import Certificates
+from ...module_utils.config.settings import Found, build_settings
+from ...module_utils.config.state_types import Fence
+from ...module_utils.deploy.fence import record
+from ...module_utils.deploy.fence.keeping import check_all_seen
+from ...module_utils.recovery.backup.keys import KEY_PATH
+from ...modules.internal.es_certificates import ARGUMENTS, RULES, run
+from ...plugin_utils.common import ansible_internals, own_group
+from ...plugin_utils.common.action import Arguments, HostAction, Result, TaskFailure
+from ...plugin_utils.common.remote import notes
+from ...plugin_utils.config.certificate_folder import Folder, find_folder, has_key_for, make_authority
+from ...plugin_utils.config.certificates import HAS_CRYPTOGRAPHY, require_cryptography
+from ...plugin_utils.config.shared_authority import SharedAuthority
+from ...plugin_utils.deploy import fence as fences
+from ...plugin_utils.deploy import own_play
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan, Plan
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ...module_utils.config.plan_types import MachinePlan, Plan
+    from ...plugin_utils.common.windows_host import WindowsHost
 
 ANSWER_S = 5.0
 
@@ -126,7 +103,7 @@ class ActionModule(HostAction):
         if self._windows is None:
             result = self._run_with({"state": "secrets", "search": search})
         else:
-            from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import certificates
+            from ...plugin_utils.windows import certificates
 
             result = {"changed": False, **certificates.find_secrets(self._windows, search)}
         if result.get("failed"):
@@ -195,7 +172,7 @@ class ActionModule(HostAction):
     def _run_with(self, arguments: Arguments) -> Result:
         if self._windows is None:
             return {**self.run_module(arguments), "invocation": {"module_args": self._task.args}}
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import certificates
+        from ...plugin_utils.windows import certificates
 
         checked = ArgumentSpecValidator(ARGUMENTS | {"directory": {}}, **RULES).validate(arguments)
         if checked.error_messages:

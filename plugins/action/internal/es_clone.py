@@ -5,11 +5,11 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.action.internal import es_restore
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.run import record_staged_clone
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.passwords import require_typed_passwords
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.notes import open_run_state
+from ...module_utils.recovery.restore.steps.run import record_staged_clone
+from ...plugin_utils.common.action import HostAction, Result
+from ...plugin_utils.common.passwords import require_typed_passwords
+from ...plugin_utils.common.remote.notes import open_run_state
+from . import es_restore
 
 
 class ActionModule(es_restore.ActionModule):

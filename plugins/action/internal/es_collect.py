@@ -14,30 +14,22 @@ import typing as t
 import zipfile
 from datetime import datetime, timezone
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import facts
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import join
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
-    list_machine_servers,
-    list_machine_units,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy import support_bundle
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.following import follow_record
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import overview
-from ansible_collections.eventstore.cluster.plugins.modules.internal.es_collect import ARGUMENTS
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    Arguments,
-    HostAction,
-    Result,
-    TaskFailure,
-)
+from ...module_utils.cluster.admin import nodes
+from ...module_utils.cluster.admin.client import Admin
+from ...module_utils.cluster.gossip import facts
+from ...module_utils.common import server_traits
+from ...module_utils.common.errors import EventStoreError
+from ...module_utils.common.paths import join
+from ...module_utils.config.plan_types import list_machine_servers, list_machine_units
+from ...module_utils.deploy import support_bundle
+from ...module_utils.deploy.deployed.following import follow_record
+from ...module_utils.deploy.reports import overview
+from ...modules.internal.es_collect import ARGUMENTS
+from ...plugin_utils.common.action import Arguments, HostAction, Result, TaskFailure
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan, Plan
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ...module_utils.config.plan_types import MachinePlan, Plan
+    from ...plugin_utils.common.windows_host import WindowsHost
 
 Members = t.Iterable[tuple[str, bytes]]
 ANSWERS = {"info": "/info", "gossip": "/gossip", "stats": "/stats", "options": "/info/options"}
@@ -64,7 +56,7 @@ class ActionModule(HostAction):
         return {**result, "archive": archive, "files": len(found)}
 
     def on_windows(self, host: WindowsHost) -> Result:
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import logs
+        from ...plugin_utils.windows import logs
 
         params, archive = self._begin()
         span = support_bundle.read_span(params["since"], params["before"], datetime.now(timezone.utc))

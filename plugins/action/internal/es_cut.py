@@ -10,37 +10,24 @@ import typing as t
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
 from ansible.utils.display import Display
 
-from ansible_collections.eventstore.cluster.plugins.action.internal import es_restore
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError, format_problem_lines
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import get_host_state
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import lookup
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import rclone
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import (
-    losses,
-    source_choice,
-    spans,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import cut_task
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_task
-from ansible_collections.eventstore.cluster.plugins.modules.internal.es_cut import ARGUMENTS, RULES
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    Arguments,
-    HostAction,
-    Result,
-    TaskFailure,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.limits import TimeIsUp, limit_time
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import visit_host
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import (
-    backups,
-    repository_access,
-    restore_commands,
-)
+from ...module_utils.common.errors import HostError, format_problem_lines
+from ...module_utils.config.state_types import get_host_state
+from ...module_utils.database.lineage import History
+from ...module_utils.recovery.backup import lookup
+from ...module_utils.recovery.repository import rclone
+from ...module_utils.recovery.restore.choice import losses, source_choice, spans
+from ...module_utils.recovery.restore.steps import cut_task
+from ...module_utils.recovery.restore.stored import stored_task
+from ...modules.internal.es_cut import ARGUMENTS, RULES
+from ...plugin_utils.common.action import Arguments, HostAction, Result, TaskFailure
+from ...plugin_utils.common.remote.limits import TimeIsUp, limit_time
+from ...plugin_utils.common.remote.logins import visit_host
+from ...plugin_utils.common.terminal import show
+from ...plugin_utils.recovery import backups, repository_access, restore_commands
+from . import es_restore
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ...plugin_utils.common.windows_host import WindowsHost
 
 
 class ActionModule(es_restore.ActionModule):

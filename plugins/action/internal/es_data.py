@@ -5,14 +5,14 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate
-from ansible_collections.eventstore.cluster.plugins.modules.internal.es_data import ARGUMENTS
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import unmanaged
+from ...module_utils.database import gate
+from ...modules.internal.es_data import ARGUMENTS
+from ...plugin_utils.common.action import HostAction, Result
+from ...plugin_utils.common.terminal import show
+from ...plugin_utils.deploy import unmanaged
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ...plugin_utils.common.windows_host import WindowsHost
 
 
 class ActionModule(HostAction):
@@ -25,7 +25,7 @@ class ActionModule(HostAction):
         return super().run_on_posix()
 
     def on_windows(self, host: WindowsHost) -> Result:
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import logs
+        from ...plugin_utils.windows import logs
 
         if self._task.args.get("content") != "logs":
             return super().on_windows(host)

@@ -5,25 +5,14 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import (
-    all_definitions,
-    nodes,
-    projection_definitions,
-    streams,
-    users,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.definitions import Definition
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import keys
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster.definitions import NODES
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster.query_files import read_projections
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    Arguments,
-    ControllerAction,
-    Result,
-    Spec,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.passwords import require_typed_passwords
+from ...module_utils.cluster.admin import all_definitions, nodes, projection_definitions, streams, users
+from ...module_utils.cluster.admin.definitions import Definition
+from ...module_utils.cluster.gossip import query
+from ...module_utils.common import keys
+from ...plugin_utils.cluster.definitions import NODES
+from ...plugin_utils.cluster.query_files import read_projections
+from ...plugin_utils.common.action import Arguments, ControllerAction, Result, Spec
+from ...plugin_utils.common.passwords import require_typed_passwords
 
 DEFINED: Spec = {
     "users": {"type": "list", "elements": "dict", "default": [], "options": users.SPEC},

@@ -5,24 +5,19 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import view
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.following import follow_addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.drift import find_drift
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.starts import compute_effective_options
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    USER,
-    Arguments,
-    ControllerAction,
-    Result,
-)
+from ...module_utils.cluster.admin import nodes
+from ...module_utils.cluster.admin.client import Admin
+from ...module_utils.cluster.gossip import view
+from ...module_utils.common.errors import GossipError, Problem
+from ...module_utils.common.untrusted_input import parse_json
+from ...module_utils.common.versions import is_release
+from ...module_utils.deploy.deployed.following import follow_addresses
+from ...module_utils.deploy.drift import find_drift
+from ...module_utils.deploy.plan.starts import compute_effective_options
+from ...plugin_utils.common.action import USER, Arguments, ControllerAction, Result
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
+    from ...module_utils.config.plan_types import Plan
 
 
 class ActionModule(ControllerAction):

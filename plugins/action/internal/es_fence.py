@@ -9,30 +9,17 @@ import time
 import typing as t
 from concurrent.futures import ThreadPoolExecutor
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Problem, Remedy, Shell
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import names
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates.sets import is_accepted
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import (
-    Fence,
-    HostStates,
-    get_host_state,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence import (
-    choosing,
-    firewall,
-    keeping,
-    record,
-    report,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.settings import find_certificate_files
-from ansible_collections.eventstore.cluster.plugins.modules.internal.es_fence import ARGUMENTS
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Arguments, HostAction, Result
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.runs import find_hold_owner
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.config.certificate_folder import (
-    find_folder,
-    has_authority_key,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import fence as fences
+from ...module_utils.common.errors import Again, Problem, Remedy, Shell
+from ...module_utils.common.http import names
+from ...module_utils.config.certificates.sets import is_accepted
+from ...module_utils.config.state_types import Fence, HostStates, get_host_state
+from ...module_utils.deploy.fence import choosing, firewall, keeping, record, report
+from ...module_utils.recovery.jobs.settings import find_certificate_files
+from ...modules.internal.es_fence import ARGUMENTS
+from ...plugin_utils.common.action import Arguments, HostAction, Result
+from ...plugin_utils.common.runs import find_hold_owner
+from ...plugin_utils.config.certificate_folder import find_folder, has_authority_key
+from ...plugin_utils.deploy import fence as fences
 
 RESOLVE_S = 5.0
 

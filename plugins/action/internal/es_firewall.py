@@ -5,18 +5,18 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.modules.internal.es_firewall import ARGUMENTS
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
+from ...modules.internal.es_firewall import ARGUMENTS
+from ...plugin_utils.common.action import HostAction, Result, TaskFailure
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ...plugin_utils.common.windows_host import WindowsHost
 
 
 class ActionModule(HostAction):
     """Brings the rules to their state and verifies it; on POSIX the module says that it makes none."""
 
     def on_windows(self, host: WindowsHost) -> Result:
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import firewall
+        from ...plugin_utils.windows import firewall
 
         state = self.read_arguments(ARGUMENTS)["state"]
         if not self.plan or host.name not in self.plan["hosts"]:

@@ -9,58 +9,38 @@ import shlex
 import typing as t
 from datetime import datetime, timezone
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import licences
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.health import (
+from ...module_utils.cluster.admin import licences
+from ...module_utils.cluster.admin.client import Admin
+from ...module_utils.cluster.admin.health import (
     Health,
     Watch,
     check_from_own_host,
     check_health,
     plans_only_system_projections,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.nodes import ClusterPoller
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.projections import (
-    SHORTEST_WATCH_S,
-    WATCH_S,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query, rules_quorum
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts, get_gossip
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    ConfigError,
-    GossipError,
-    Playbook,
-    Problem,
-    Remedy,
-    Shell,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import (
-    STATUS,
-    HostStates,
-    NodeState,
-    get_host_state,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import requested_version, unmanaged
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.sites import review_sites
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.summary import report_two_databases
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import support
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.turns import REGISTERED
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import start_failures
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import lost_log
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    USER,
-    Arguments,
-    ControllerAction,
-    Result,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook_options import parse_value
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import WAIT_S, Operator
+from ...module_utils.cluster.admin.nodes import ClusterPoller
+from ...module_utils.cluster.admin.projections import SHORTEST_WATCH_S, WATCH_S
+from ...module_utils.cluster.gossip import query, rules_quorum
+from ...module_utils.cluster.gossip.types import ClusterFacts, get_gossip
+from ...module_utils.cluster.gossip.view import Target
+from ...module_utils.common import server_traits
+from ...module_utils.common.errors import ConfigError, GossipError, Playbook, Problem, Remedy, Shell
+from ...module_utils.config.plan_types import Plan
+from ...module_utils.config.state_types import STATUS, HostStates, NodeState, get_host_state
+from ...module_utils.database import identity
+from ...module_utils.database.lineage import History
+from ...module_utils.deploy.plan import requested_version, unmanaged
+from ...module_utils.deploy.reports.sites import review_sites
+from ...module_utils.deploy.reports.summary import report_two_databases
+from ...module_utils.deploy.upgrade import support
+from ...module_utils.deploy.upgrade.turns import REGISTERED
+from ...module_utils.host.coordination import ModuleFailed
+from ...module_utils.service.providers import start_failures
+from ...module_utils.service.running import lost_log
+from ...module_utils.service.starting import holds
+from ...plugin_utils.common.action import USER, Arguments, ControllerAction, Result
+from ...plugin_utils.common.playbook_options import parse_value
+from ...plugin_utils.service.switchover import WAIT_S, Operator
 
 LONGEST_WATCH_S = 3600
 
@@ -131,7 +111,7 @@ class ActionModule(ControllerAction):
             reason = f"the leader is asked from its host {host}, which this run has not reached"
         else:
             # Imported here, because only 5.x needs it, and it loads the code that reads a log.
-            from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy.upgrade_scan import call_on
+            from ...plugin_utils.deploy.upgrade_scan import call_on
 
             try:
                 return call_on(

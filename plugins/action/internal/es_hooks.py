@@ -7,23 +7,18 @@ import functools
 import os
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    Problem,
-    Remedy,
-    format_problem_lines,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy import hook_marker
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.hook_marker import Marker
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import check_hooks
-from ansible_collections.eventstore.cluster.plugins.modules.internal.es_hooks import ARGUMENTS
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import hooks
+from ...module_utils.common.errors import Again, Problem, Remedy, format_problem_lines
+from ...module_utils.deploy import hook_marker
+from ...module_utils.deploy.hook_marker import Marker
+from ...module_utils.deploy.plan.variables import check_hooks
+from ...modules.internal.es_hooks import ARGUMENTS
+from ...plugin_utils.common import runs
+from ...plugin_utils.common.action import HostAction, Result, TaskFailure
+from ...plugin_utils.common.terminal import show
+from ...plugin_utils.deploy import hooks
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ...plugin_utils.common.windows_host import WindowsHost
 
 
 class ActionModule(HostAction):

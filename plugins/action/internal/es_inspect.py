@@ -8,25 +8,20 @@ import typing as t
 import zlib
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import json_export, messages
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import inspection
-from ansible_collections.eventstore.cluster.plugins.modules.internal.es_inspect import ARGUMENTS, RULES
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    Arguments,
-    HostAction,
-    Result,
-    TaskFailure,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import page_log, transfer
+from ...module_utils.common import meter
+from ...module_utils.common.errors import HostError, ServiceError
+from ...module_utils.common.space import format_byte_size
+from ...module_utils.database import gate
+from ...module_utils.database.log import json_export, messages
+from ...module_utils.host.files import atomic
+from ...module_utils.recovery import inspection
+from ...modules.internal.es_inspect import ARGUMENTS, RULES
+from ...plugin_utils.common.action import Arguments, HostAction, Result, TaskFailure
+from ...plugin_utils.common.terminal import show
+from ...plugin_utils.recovery import page_log, transfer
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ...plugin_utils.common.windows_host import WindowsHost
 
 LARGE_BYTES, BYTES_PER_S = 2**30, 100e6
 

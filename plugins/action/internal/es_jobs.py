@@ -8,33 +8,19 @@ from datetime import datetime, timezone
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Problem,
-    ProblemFacts,
-    format_problem_lines,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import is_off
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import get_host_state
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import old_data
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import index_seen_nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History, find_last_promotion
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import lookup
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results, settings, units
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    Arguments,
-    ControllerAction,
-    Result,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import (
-    backups,
-    page_backups,
-    page_parts,
-    restore_commands,
-    verification,
-)
+from ...module_utils.common.endpoint import Endpoint
+from ...module_utils.common.errors import Problem, ProblemFacts, format_problem_lines
+from ...module_utils.common.http import sweep
+from ...module_utils.common.quantities import is_off
+from ...module_utils.config.state_types import get_host_state
+from ...module_utils.database import old_data
+from ...module_utils.database.identity import index_seen_nodes
+from ...module_utils.database.lineage import History, find_last_promotion
+from ...module_utils.recovery.backup import lookup
+from ...module_utils.recovery.jobs import results, settings, units
+from ...plugin_utils.common.action import Arguments, ControllerAction, Result
+from ...plugin_utils.common.terminal import show
+from ...plugin_utils.recovery import backups, page_backups, page_parts, restore_commands, verification
 
 TIMEOUT_S = 2.0
 

@@ -20,50 +20,40 @@ import typing as t
 from ansible.plugins.filter.core import to_nice_yaml
 from ansible.utils.display import Display
 
-from ansible_collections.eventstore.cluster.plugins.action import es_gossip_facts, es_service
-from ansible_collections.eventstore.cluster.plugins.action.internal import es_patch
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import get_gossip
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    Playbook,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import read_home_version
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import get_host_state
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence.keeping import apply_to_machine
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence.record import has_record
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import waits
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.in_use import STAGED_SUFFIX
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.services import (
+from ...module_utils.cluster.gossip.types import get_gossip
+from ...module_utils.common.errors import Again, Playbook, Remedy, ServiceError
+from ...module_utils.config.plan_types import read_home_version
+from ...module_utils.config.state_types import get_host_state
+from ...module_utils.deploy.fence.keeping import apply_to_machine
+from ...module_utils.deploy.fence.record import has_record
+from ...module_utils.deploy.plan import waits
+from ...module_utils.deploy.plan.in_use import STAGED_SUFFIX
+from ...module_utils.deploy.plan.services import (
     build_config_entries,
     build_host_arguments,
     build_service_arguments,
     build_service_entries,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import new_host_diff
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.archive import compute_checksum
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import abandoned
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import mismatches, settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import keep_installed
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import MIGRATE
-from ansible_collections.eventstore.cluster.plugins.modules.internal.es_machine import ARGUMENTS
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    Action,
-    Arguments,
-    Result,
-    TaskFailure,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook_options import read_given
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.runs import find_hold_owner
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import name_callback
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.zipapp import manager
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import first_passwords, own_play, unmanaged
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy.fence import require_fence
+from ...module_utils.deploy.reports import new_host_diff
+from ...module_utils.deploy.software.archive import compute_checksum
+from ...module_utils.deploy.upgrade import abandoned
+from ...module_utils.host.coordination import ModuleFailed
+from ...module_utils.recovery.jobs import mismatches, settings
+from ...module_utils.service.providers import keep_installed
+from ...module_utils.service.starting.holds import MIGRATE
+from ...modules.internal.es_machine import ARGUMENTS
+from ...plugin_utils.common.action import Action, Arguments, Result, TaskFailure
+from ...plugin_utils.common.playbook_options import read_given
+from ...plugin_utils.common.runs import find_hold_owner
+from ...plugin_utils.common.terminal import name_callback
+from ...plugin_utils.common.zipapp import manager
+from ...plugin_utils.deploy import first_passwords, own_play, unmanaged
+from ...plugin_utils.deploy.fence import require_fence
+from .. import es_gossip_facts, es_service
+from . import es_patch
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan, ManagerPlan
+    from ...module_utils.config.plan_types import MachinePlan, ManagerPlan
 
 # The modules whose calls can be queued and merged with es_service. No part uses their results.
 QUEUED_MODULES = ("es_distribution", "es_config")
@@ -278,8 +268,8 @@ class ActionModule(Action):
         look = get_host_state(self.variables)
         is_in_use = read_home_version(self._machine["software"]) in look.get("last_versions", {}).values()
         if look.get("own_account") and look.get("last_versions") and not is_in_use:
-            from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
-            from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.account import open_software
+            from ...plugin_utils.common.windows_host import WindowsHost
+            from ...plugin_utils.windows.account import open_software
 
             host = WindowsHost(self, self.host, bool(self._task.check_mode))
             changed = open_software(host, look["own_account"], self._machine["software"]["home"])

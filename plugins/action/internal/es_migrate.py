@@ -9,55 +9,34 @@ import typing as t
 
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.filter.es_plan import es_plan
-from ansible_collections.eventstore.cluster.plugins.filter.es_plan_for import es_plan_for
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Problem,
-    end_sentence,
-    read_problem,
-    split_list,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan, list_voting_nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import HostState
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.following import follow_record
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.clients import describe_connection
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import VARIABLE as GROUP
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import (
-    failure_report,
-    run,
-    situation,
-    survey,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import NEW, OLD, Stalled
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import (
-    Cluster,
-    Rollback,
-    Situation,
-    Wish,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.steps import (
-    STEPS,
-    Progress,
-    Refusal,
-    format_failures,
-    list_hosts,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import HELD, MIGRATE
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, Result, TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.plan_problems import detach_problems
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook_options import read_given
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.migration_hosts import (
+from ...filter.es_plan import es_plan
+from ...filter.es_plan_for import es_plan_for
+from ...module_utils.common.errors import Problem, end_sentence, read_problem, split_list
+from ...module_utils.config.plan_types import Plan, list_voting_nodes
+from ...module_utils.config.state_types import HostState
+from ...module_utils.deploy.deployed.following import follow_record
+from ...module_utils.deploy.plan.clients import describe_connection
+from ...module_utils.deploy.plan.group import VARIABLE as GROUP
+from ...module_utils.host.coordination import ModuleFailed
+from ...module_utils.recovery.migration import failure_report, run, situation, survey
+from ...module_utils.recovery.migration.hosts import NEW, OLD, Stalled
+from ...module_utils.recovery.migration.situation import Cluster, Rollback, Situation, Wish
+from ...module_utils.recovery.migration.steps import STEPS, Progress, Refusal, format_failures, list_hosts
+from ...module_utils.service.starting.holds import HELD, MIGRATE
+from ...plugin_utils.common import runs
+from ...plugin_utils.common.action import Action, Result, TaskFailure
+from ...plugin_utils.common.plan_problems import detach_problems
+from ...plugin_utils.common.playbook_options import read_given
+from ...plugin_utils.common.remote import notes
+from ...plugin_utils.common.terminal import show
+from ...plugin_utils.recovery.migration_hosts import (
     REMINDER_S,
     AnsibleHosts,
     limit_time,
     list_addresses,
     require_success,
 )
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import migration as windows_migration
+from ...plugin_utils.windows import migration as windows_migration
 
 _OLD_PLAN = "migrate_old_plan"
 _OWN_STEPS = ("check", "inspect", "decide", "review", "report")

@@ -5,10 +5,10 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.waits import Absence
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.runs import find_hold_owner
+from ...module_utils.common.errors import Playbook
+from ...module_utils.deploy.plan.waits import Absence
+from ...plugin_utils.common.action import HostAction, Result
+from ...plugin_utils.common.runs import find_hold_owner
 
 
 class ActionModule(HostAction):

@@ -5,13 +5,13 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook
-from ansible_collections.eventstore.cluster.plugins.modules.internal.es_patch import ARGUMENTS
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
+from ...module_utils.common.errors import Playbook
+from ...modules.internal.es_patch import ARGUMENTS
+from ...plugin_utils.common.action import HostAction, Result
+from ...plugin_utils.common.terminal import show
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ...plugin_utils.common.windows_host import WindowsHost
 
 SHOWN = 5  # packages; --diff shows all
 
@@ -20,7 +20,7 @@ class ActionModule(HostAction):
     """Runs the module es_patch on a POSIX host, and on Windows the actions of ansible.windows."""
 
     def on_windows(self, host: WindowsHost) -> Result:
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import patches
+        from ...plugin_utils.windows import patches
 
         result = patches.install_updates(host, self.read_arguments(ARGUMENTS), self.run_step)
         for line in self.describe(result):

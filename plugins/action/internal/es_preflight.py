@@ -13,9 +13,9 @@ from dataclasses import replace
 from ansible.errors import AnsibleError
 from ansible.utils.display import Display
 
-from ansible_collections.eventstore.cluster.plugins.filter.es_running_plan import es_running_plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import GossipFacts, get_gossip
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+from ...filter.es_running_plan import es_running_plan
+from ...module_utils.cluster.gossip.types import GossipFacts, get_gossip
+from ...module_utils.common.errors import (
     EventStoreError,
     Problem,
     ProblemFacts,
@@ -24,66 +24,40 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     format_problem_lines,
     read_problem,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.hosts import parse_hosts
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import is_off
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import is_secret_variable
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import OTHER_VERSION, is_newer
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import isolated
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import read_home_version
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import build_settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import (
-    HostState,
-    HostStates,
-    Inspection,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import (
-    certificate_files,
-    dotnet,
-    shell_look,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import advise_to_stop_first
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed import changes
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.following import follow_record
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.proxy import check_proxy
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import follow_configs
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import in_use, waits
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.machine_problems import (
-    find_machine_problems,
-    is_controller_clock,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import executables
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.archive import (
-    check_checksum,
-    open_archive,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import held_changes
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import conditions, holds
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import planned
-from ansible_collections.eventstore.cluster.plugins.modules.internal.es_preflight import ARGUMENTS, RULES
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.runs import is_other_run_here
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import (
-    hooks,
-    ignored_variables,
-    licence_warnings,
-    unmanaged,
-    unplanned_variables,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import migration_status
+from ...module_utils.common.playbooks.hosts import parse_hosts
+from ...module_utils.common.quantities import is_off
+from ...module_utils.common.secret import is_secret_variable
+from ...module_utils.common.versions import OTHER_VERSION, is_newer
+from ...module_utils.config import isolated
+from ...module_utils.config.options import option_set
+from ...module_utils.config.plan_types import read_home_version
+from ...module_utils.config.settings import build_settings
+from ...module_utils.config.state_types import HostState, HostStates, Inspection
+from ...module_utils.database import identity
+from ...module_utils.deploy.checks import certificate_files, dotnet, shell_look
+from ...module_utils.deploy.checks.all_machines import advise_to_stop_first
+from ...module_utils.deploy.deployed import changes
+from ...module_utils.deploy.deployed.following import follow_record
+from ...module_utils.deploy.deployed.proxy import check_proxy
+from ...module_utils.deploy.deployed.types import follow_configs
+from ...module_utils.deploy.plan import in_use, waits
+from ...module_utils.deploy.plan.lost import list_lost
+from ...module_utils.deploy.reports.machine_problems import find_machine_problems, is_controller_clock
+from ...module_utils.deploy.software import executables
+from ...module_utils.deploy.software.archive import check_checksum, open_archive
+from ...module_utils.recovery.jobs import settings
+from ...module_utils.recovery.migration import held_changes
+from ...module_utils.service.starting import conditions, holds
+from ...module_utils.service.units import planned
+from ...modules.internal.es_preflight import ARGUMENTS, RULES
+from ...plugin_utils.common.action import HostAction, Result, TaskFailure
+from ...plugin_utils.common.runs import is_other_run_here
+from ...plugin_utils.deploy import hooks, ignored_variables, licence_warnings, unmanaged, unplanned_variables
+from ...plugin_utils.recovery import migration_status
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
-        Cluster,
-        InspectedMachine,
-        MachinePlan,
-        ServicePlan,
-        Software,
-    )
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ...module_utils.config.plan_types import Cluster, InspectedMachine, MachinePlan, ServicePlan, Software
+    from ...plugin_utils.common.windows_host import WindowsHost
 
 
 class ActionModule(HostAction):
@@ -275,7 +249,7 @@ class ActionModule(HostAction):
         return t.cast("Inspection", self.run_module({"plan": plan, "controller_time": time.time()}))
 
     def on_windows(self, host: WindowsHost) -> Result:
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import admission, preflight
+        from ...plugin_utils.windows import admission, preflight
 
         params = self.read_arguments(ARGUMENTS, **RULES)
         plan: InspectedMachine = params["plan"]

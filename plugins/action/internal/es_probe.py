@@ -7,7 +7,7 @@ import shlex
 
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, Result, Spec
+from ...plugin_utils.common.action import Action, Result, Spec
 
 ARGUMENTS: Spec = {"config": {"type": "str", "required": True}, "directory": {"type": "str", "required": True}}
 RUNS = "node-runs"

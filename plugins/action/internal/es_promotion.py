@@ -6,42 +6,29 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.nodes import ClusterPoller
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import report
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ProblemFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan, list_voting_nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import HostStates
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, read_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
-    collect_preflight_results,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.following import follow_record
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence.record import find_fence
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import lost
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover import (
-    catch_up,
-    machines,
-    messages,
-    nodes,
-    refusals,
-    steps,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.sites import (
-    Sites,
-    divide,
-    list_returned,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
-from ansible_collections.eventstore.cluster.plugins.modules.internal.es_promotion import ARGUMENTS, RULES
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook_options import list_typed, read_given
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.runs import find_hold_owner, is_other_run_here
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import hooks
+from ...module_utils.cluster.admin.nodes import ClusterPoller
+from ...module_utils.cluster.gossip import election
+from ...module_utils.cluster.gossip.report import report
+from ...module_utils.cluster.gossip.view import ClusterView
+from ...module_utils.common.errors import Problem, ProblemFacts
+from ...module_utils.common.wait import wait_until
+from ...module_utils.config.plan_types import Plan, list_voting_nodes
+from ...module_utils.config.state_types import HostStates
+from ...module_utils.database import identity
+from ...module_utils.database.log.points import SECOND, read_time
+from ...module_utils.deploy.checks.all_machines import collect_preflight_results
+from ...module_utils.deploy.deployed.following import follow_record
+from ...module_utils.deploy.fence.record import find_fence
+from ...module_utils.deploy.plan import lost
+from ...module_utils.recovery.failover import catch_up, machines, messages, nodes, refusals, steps
+from ...module_utils.recovery.failover.sites import Sites, divide, list_returned
+from ...module_utils.service.starting import holds
+from ...modules.internal.es_promotion import ARGUMENTS, RULES
+from ...plugin_utils.common.action import HostAction, Result, TaskFailure
+from ...plugin_utils.common.playbook_options import list_typed, read_given
+from ...plugin_utils.common.runs import find_hold_owner, is_other_run_here
+from ...plugin_utils.common.terminal import show
+from ...plugin_utils.deploy import hooks
 
 PASSING_S = 20.0
 PATIENCE_S = 120.0

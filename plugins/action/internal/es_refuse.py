@@ -5,13 +5,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import read_remedy
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    Arguments,
-    ControllerAction,
-    Result,
-    TaskFailure,
-)
+from ...module_utils.common.errors import read_remedy
+from ...plugin_utils.common.action import Arguments, ControllerAction, Result, TaskFailure
 
 
 class ActionModule(ControllerAction):

@@ -5,28 +5,24 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import get_host_state
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.run import (
-    MODULE,
-    RepairRequest,
-    RepairRun,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.pieces import END_BYTES, Piece
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.ansible_internals import Scope
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import visit_host
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import transfer
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.ansible_hosts import AnsibleHosts
+from ...module_utils.cluster.gossip import election
+from ...module_utils.config.state_types import get_host_state
+from ...module_utils.host.coordination import ModuleFailed
+from ...module_utils.recovery.backup import store
+from ...module_utils.recovery.repair.run import MODULE, RepairRequest, RepairRun
+from ...module_utils.recovery.restore.staging.pieces import END_BYTES, Piece
+from ...module_utils.service.stopping.peers import ClusterClient
+from ...plugin_utils.common import runs
+from ...plugin_utils.common.action import HostAction, Result
+from ...plugin_utils.common.ansible_internals import Scope
+from ...plugin_utils.common.remote import notes
+from ...plugin_utils.common.remote.logins import visit_host
+from ...plugin_utils.recovery import transfer
+from ...plugin_utils.recovery.ansible_hosts import AnsibleHosts
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.types import Transfer
+    from ...module_utils.cluster.gossip.view import ClusterView
+    from ...module_utils.recovery.repair.types import Transfer
 
 
 class ActionModule(HostAction):

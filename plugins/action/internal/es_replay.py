@@ -3,22 +3,16 @@
 
 from __future__ import annotations
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.groups import Name
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.names import quote_name
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.replay import Replay
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    USER,
-    Arguments,
-    ControllerAction,
-    Result,
-    Spec,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
+from ...module_utils.cluster.admin import nodes
+from ...module_utils.cluster.admin.client import Admin
+from ...module_utils.cluster.admin.groups import Name
+from ...module_utils.cluster.admin.names import quote_name
+from ...module_utils.cluster.admin.replay import Replay
+from ...module_utils.cluster.gossip import query
+from ...module_utils.common import server_traits
+from ...module_utils.common.errors import ConfigError
+from ...plugin_utils.common.action import USER, Arguments, ControllerAction, Result, Spec
+from ...plugin_utils.common.terminal import show
 
 ARGUMENTS: Spec = {
     "stream": {"type": "str", "required": True},

@@ -9,55 +9,35 @@ from datetime import datetime, timezone
 
 from ansible import constants
 
-from ansible_collections.eventstore.cluster.plugins.action import es_gossip_facts
-from ansible_collections.eventstore.cluster.plugins.action.internal import es_drift
-from ansible_collections.eventstore.cluster.plugins.filter.es_plan import es_plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import default_password
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.advice_generated import ADVICE
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import is_healthy_with
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import GossipFacts, get_gossip
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Playbook,
-    ProblemFacts,
-    Remedy,
-    format_problem_lines,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import get_host_state
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import index_seen_nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.changes import list_undeployed_options
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.following import follow_addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import unmanaged
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.scaling import follow_leaving_voters
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.waits import READY
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import overview
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.down_node_advice import add_ways_back
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.half_done import add_half_done_changes
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.summary import (
-    format_machine_notes,
-    summarise_play,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.support import check_vendor_support
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.turns import (
-    REGISTERED,
-    format_restart_table,
-    list_watched_restarts,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    USER,
-    Arguments,
-    ControllerAction,
-    Result,
-    Spec,
-    TaskFailure,
-    Variables,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.plan_problems import detach_problems
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes as run_notes
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import first_passwords, operation_wait
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import migration_status
+from ...filter.es_plan import es_plan
+from ...module_utils.cluster.gossip import default_password
+from ...module_utils.cluster.gossip.advice_generated import ADVICE
+from ...module_utils.cluster.gossip.report import is_healthy_with
+from ...module_utils.cluster.gossip.types import GossipFacts, get_gossip
+from ...module_utils.common.errors import Playbook, ProblemFacts, Remedy, format_problem_lines
+from ...module_utils.config.plan_types import Plan
+from ...module_utils.config.state_types import get_host_state
+from ...module_utils.database.identity import index_seen_nodes
+from ...module_utils.deploy.deployed.changes import list_undeployed_options
+from ...module_utils.deploy.deployed.following import follow_addresses
+from ...module_utils.deploy.plan import unmanaged
+from ...module_utils.deploy.plan.scaling import follow_leaving_voters
+from ...module_utils.deploy.plan.waits import READY
+from ...module_utils.deploy.reports import overview
+from ...module_utils.deploy.reports.down_node_advice import add_ways_back
+from ...module_utils.deploy.reports.half_done import add_half_done_changes
+from ...module_utils.deploy.reports.summary import format_machine_notes, summarise_play
+from ...module_utils.deploy.upgrade.support import check_vendor_support
+from ...module_utils.deploy.upgrade.turns import REGISTERED, format_restart_table, list_watched_restarts
+from ...plugin_utils.common import ansible_internals
+from ...plugin_utils.common.action import USER, Arguments, ControllerAction, Result, Spec, TaskFailure, Variables
+from ...plugin_utils.common.plan_problems import detach_problems
+from ...plugin_utils.common.remote import notes as run_notes
+from ...plugin_utils.common.terminal import show
+from ...plugin_utils.deploy import first_passwords, operation_wait
+from ...plugin_utils.recovery import migration_status
+from .. import es_gossip_facts
+from . import es_drift
 
 SETTLE_S = 1.0
 ARGUMENT_SPEC: Spec = {
@@ -130,8 +110,8 @@ class ActionModule(ControllerAction):
 
     def _write_page(self, params: Arguments) -> None:
         # Imported here, because most plays write no report, and it needs the code that reads a log.
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.page import render
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.page_parts import write_report
+        from ...plugin_utils.recovery.page import render
+        from ...plugin_utils.recovery.page_parts import write_report
 
         failure = f"{params['failure']}: {params['cause']}" if params["cause"] else params["failure"]
         operation = self.resolve(self.variables[OPERATION]) if OPERATION in self.variables else None

@@ -11,19 +11,14 @@ from pathlib import Path
 from ansible import constants
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.services import build_service_entries
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
-    contents,
-    host_setup,
-    rclone_setup,
-    settings,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals, own_group
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Arguments, HostAction, Result
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import visit_host
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.notes import open_run_state
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
+from ...module_utils.common.errors import ConfigError
+from ...module_utils.deploy.plan.services import build_service_entries
+from ...module_utils.recovery.repository import contents, host_setup, rclone_setup, settings
+from ...plugin_utils.common import ansible_internals, own_group
+from ...plugin_utils.common.action import Arguments, HostAction, Result
+from ...plugin_utils.common.remote.logins import visit_host
+from ...plugin_utils.common.remote.notes import open_run_state
+from ...plugin_utils.common.vaulted import decrypt
 
 
 class ActionModule(HostAction):

@@ -9,17 +9,17 @@ import sys
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
-from ansible_collections.eventstore.cluster.plugins.modules.internal.es_restore import ARGUMENTS, RULES
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import transfer
+from ...module_utils.common.errors import EventStoreError
+from ...module_utils.database import backup_manifest
+from ...module_utils.recovery.backup import store
+from ...modules.internal.es_restore import ARGUMENTS, RULES
+from ...plugin_utils.common import runs
+from ...plugin_utils.common.action import HostAction, Result, TaskFailure
+from ...plugin_utils.common.terminal import show
+from ...plugin_utils.recovery import transfer
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ...plugin_utils.common.windows_host import WindowsHost
 
 
 class Route(t.NamedTuple):
@@ -83,7 +83,7 @@ class ActionModule(HostAction):
         return {"changed": True, "received": True}
 
     def on_windows(self, host: WindowsHost) -> Result:
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import backups, restore
+        from ...plugin_utils.windows import backups, restore
 
         self._inline_authorities()
         params = self.read_arguments(ARGUMENTS, **RULES)

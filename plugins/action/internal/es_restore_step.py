@@ -6,42 +6,26 @@ from __future__ import annotations
 import os
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import get_gossip
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
-    collect_preflight_results,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import (
-    clone_steps,
-    schedule,
-    windows_steps,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.coordinator import (
-    EXECUTING_STEPS,
-    PLANNING_STEPS,
-    RestoreCoordinator,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.planner import Refusal
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.request import RestoreRequest
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.run import RestoreRun
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    Action,
-    Arguments,
-    Result,
-    Spec,
-    TaskFailure,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.ansible_hosts import AnsibleHosts
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.restore_steps import RestoreSteps
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.restore_transfers import RestoreTransfers
+from ...module_utils.cluster.gossip.types import get_gossip
+from ...module_utils.common.errors import ConfigError
+from ...module_utils.database import identity
+from ...module_utils.deploy.checks.all_machines import collect_preflight_results
+from ...module_utils.host.coordination import ModuleFailed
+from ...module_utils.recovery.repository import settings
+from ...module_utils.recovery.restore.steps import clone_steps, schedule, windows_steps
+from ...module_utils.recovery.restore.steps.coordinator import EXECUTING_STEPS, PLANNING_STEPS, RestoreCoordinator
+from ...module_utils.recovery.restore.steps.planner import Refusal
+from ...module_utils.recovery.restore.steps.request import RestoreRequest
+from ...module_utils.recovery.restore.steps.run import RestoreRun
+from ...plugin_utils.common.action import Action, Arguments, Result, Spec, TaskFailure
+from ...plugin_utils.common.remote import notes
+from ...plugin_utils.recovery.ansible_hosts import AnsibleHosts
+from ...plugin_utils.recovery.restore_steps import RestoreSteps
+from ...plugin_utils.recovery.restore_transfers import RestoreTransfers
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.resumption import Nodes
+    from ...module_utils.cluster.gossip.types import ClusterFacts
+    from ...module_utils.recovery.restore.steps.resumption import Nodes
 
 _TEXTS = ("source", "backup", "copy", "confirmed", "again", "discard", "clone_of", "list", "receive", "fetch", "report")
 _REQUEST: Spec = {

@@ -10,46 +10,27 @@ import typing as t
 from ansible.errors import AnsibleConnectionFailure, AnsibleError
 from ansible.module_utils.parsing.convert_bool import boolean
 
-from ansible_collections.eventstore.cluster.plugins.filter.es_plan import es_plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import get_gossip
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import DATABASE
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    HostError,
-    ProblemFacts,
-    name_machine,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
-    NodePlan,
-    list_voting_nodes,
-    read_service_name,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import (
-    HostState,
-    Inspection,
-    NodeState,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import shell_look
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.changes import report_other_addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.proxy import check_proxy
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import mismatches, settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import planned
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.plan_problems import detach_problems
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.limits import (
-    TimeIsUp,
-    limit_time,
-    measure_patience,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.relays import (
-    allow_slow_login,
-    find_last_reason,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import unmanaged
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import migration_status
+from ...filter.es_plan import es_plan
+from ...module_utils.cluster.gossip.types import get_gossip
+from ...module_utils.cluster.gossip.view import DATABASE
+from ...module_utils.common.errors import HostError, ProblemFacts, name_machine
+from ...module_utils.config.plan_types import NodePlan, list_voting_nodes, read_service_name
+from ...module_utils.config.state_types import HostState, Inspection, NodeState
+from ...module_utils.deploy.checks import shell_look
+from ...module_utils.deploy.deployed.changes import report_other_addresses
+from ...module_utils.deploy.deployed.proxy import check_proxy
+from ...module_utils.recovery.jobs import mismatches, settings
+from ...module_utils.service.units import planned
+from ...plugin_utils.common.action import HostAction, Result
+from ...plugin_utils.common.plan_problems import detach_problems
+from ...plugin_utils.common.remote import notes
+from ...plugin_utils.common.remote.limits import TimeIsUp, limit_time, measure_patience
+from ...plugin_utils.common.remote.relays import allow_slow_login, find_last_reason
+from ...plugin_utils.deploy import unmanaged
+from ...plugin_utils.recovery import migration_status
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ...plugin_utils.common.windows_host import WindowsHost
 
 # An inspection takes about 1 s. With this, playbook status shows its table within 30 s beside a machine that hangs.
 LOOK_S = 12.0
@@ -93,7 +74,7 @@ class ActionModule(HostAction):
         return dict(self._inspect_nodes(lambda: t.cast("Inspection", inspect())))
 
     def on_windows(self, host: WindowsHost) -> Result:
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import preflight, search
+        from ...plugin_utils.windows import preflight, search
 
         if "nodes" in self._task.args:
             return {"nodes": preflight.inspect_nodes(host, self.plan["hosts"][self.host])}

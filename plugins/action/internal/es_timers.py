@@ -8,17 +8,12 @@ from pathlib import Path
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import join
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import commands
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import settings, units
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    Arguments,
-    HostAction,
-    Result,
-    Variables,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.zipapp import manager
+from ...module_utils.common.paths import join
+from ...module_utils.recovery.backup import commands
+from ...module_utils.recovery.jobs import settings, units
+from ...plugin_utils.common.action import Arguments, HostAction, Result, Variables
+from ...plugin_utils.common.vaulted import decrypt
+from ...plugin_utils.common.zipapp import manager
 
 
 class ActionModule(HostAction):

@@ -14,11 +14,11 @@ from pathlib import Path
 from ansible.errors import AnsibleError
 from ansible.utils.display import Display
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Unauthorized
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import default_password
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import get_gossip
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+from ...module_utils.cluster.admin.client import Unauthorized
+from ...module_utils.cluster.gossip import default_password
+from ...module_utils.cluster.gossip.types import get_gossip
+from ...module_utils.common import server_traits
+from ...module_utils.common.errors import (
     EventStoreError,
     FormatError,
     GossipError,
@@ -29,59 +29,37 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     read_remedy,
     split_list,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import REPORT
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import get_host_state
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import old_index
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import (
-    configuration,
-    encryption,
-    matrix,
-    routes,
-    way_back,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.briefing import Briefing
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.new_appends import (
-    Search,
-    find_new_appends,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import (
-    SUFFIX,
-    Note,
-    format_note,
-    parse_note,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import assessment
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.projection_pause import (
-    BY_HAND,
-    ProjectionPause,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.turns import REGISTERED
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import queries
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Login, Node, Request
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.planned import locate_data
-from ansible_collections.eventstore.cluster.plugins.modules.internal.es_upgrade import ARGUMENTS
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    Arguments,
-    HostAction,
-    Result,
-    TaskFailure,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.own_group import add_group_to_text
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook_options import read_given
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import visit_host
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import upgrade_scan
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy.upgrade_checks import Rollback, Upgrade
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy.upgrade_nodes import Nodes
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import page_parts, page_upgrade
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import Operator
+from ...module_utils.common.playbooks.table import REPORT
+from ...module_utils.common.sentences import join_names
+from ...module_utils.common.versions import Version
+from ...module_utils.config.state_types import get_host_state
+from ...module_utils.database import old_index
+from ...module_utils.deploy.plan.lost import list_lost
+from ...module_utils.deploy.upgrade import configuration, encryption, matrix, routes, way_back
+from ...module_utils.deploy.upgrade.briefing import Briefing
+from ...module_utils.deploy.upgrade.new_appends import Search, find_new_appends
+from ...module_utils.deploy.upgrade.note import SUFFIX, Note, format_note, parse_note
+from ...module_utils.deploy.upgrade.obstacles import assessment
+from ...module_utils.deploy.upgrade.projection_pause import BY_HAND, ProjectionPause
+from ...module_utils.deploy.upgrade.turns import REGISTERED
+from ...module_utils.host.coordination import ModuleFailed
+from ...module_utils.recovery.migration import queries
+from ...module_utils.recovery.migration.hosts import Login, Node, Request
+from ...module_utils.service.units.planned import locate_data
+from ...modules.internal.es_upgrade import ARGUMENTS
+from ...plugin_utils.common.action import Arguments, HostAction, Result, TaskFailure
+from ...plugin_utils.common.own_group import add_group_to_text
+from ...plugin_utils.common.playbook_options import read_given
+from ...plugin_utils.common.remote.logins import visit_host
+from ...plugin_utils.common.terminal import show
+from ...plugin_utils.deploy import upgrade_scan
+from ...plugin_utils.deploy.upgrade_checks import Rollback, Upgrade
+from ...plugin_utils.deploy.upgrade_nodes import Nodes
+from ...plugin_utils.recovery import page_parts, page_upgrade
+from ...plugin_utils.service.switchover import Operator
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ...plugin_utils.common.windows_host import WindowsHost
 
 # The variables in which the role registers the steps, and the check of the repository.
 INSPECTED, REVIEWED, TURN, REPOSITORY = "upgrade_inspected", "upgrade_reviewed", "upgrade_turn", "upgrade_repository"
@@ -111,7 +89,7 @@ class ActionModule(HostAction):
         return {"changed": False, **steps.get(self._params["step"], super().act)()}
 
     def on_windows(self, host: WindowsHost) -> Result:
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import disk, files
+        from ...plugin_utils.windows import disk, files
 
         path, content, indexes = (self._task.args[name] for name in ("path", "content", "indexes"))
         opener = functools.partial(disk.open_directory, host)
@@ -409,7 +387,7 @@ class ActionModule(HostAction):
 
     def _send_to_leader(self, method: str, path: str) -> tuple[int, str]:
         """Let the leader's own host send a request, because nodes up to 5.x have no TLS."""
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import migration
+        from ...plugin_utils.windows import migration
 
         leader = self._connect().find_leader()
         if leader is None:

@@ -6,22 +6,22 @@ from __future__ import annotations
 import typing as t
 from datetime import datetime, timezone
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import SEE_STATUS, Problem, ProblemFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import read_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.transport import decode, encode
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import PREFLIGHT, get_host_state
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import format_all
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.verifier import summarize
-from ansible_collections.eventstore.cluster.plugins.modules.internal.es_verify import ARGUMENTS
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import page_parts, page_verification
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.verification import Results
+from ...module_utils.common.errors import SEE_STATUS, Problem, ProblemFacts
+from ...module_utils.common.quantities import read_size
+from ...module_utils.common.sentences import group_by_statement
+from ...module_utils.common.transport import decode, encode
+from ...module_utils.config.state_types import PREFLIGHT, get_host_state
+from ...module_utils.database.findings import format_all
+from ...module_utils.database.integrity import last_verification
+from ...module_utils.database.integrity.verifier import summarize
+from ...modules.internal.es_verify import ARGUMENTS
+from ...plugin_utils.common.action import HostAction, Result, TaskFailure
+from ...plugin_utils.common.terminal import show
+from ...plugin_utils.recovery import page_parts, page_verification
+from ...plugin_utils.recovery.verification import Results
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ...plugin_utils.common.windows_host import WindowsHost
 
 # The variables in which playbook verify_data registers its steps.
 SCAN, SAMPLE, STORE = "__verify_scan", "__verify_sample", "__verify_store"
@@ -39,7 +39,7 @@ class ActionModule(HostAction):
         return self._report() if self.read_arguments(ARGUMENTS)["step"] == "report" else super().act()
 
     def on_windows(self, host: WindowsHost) -> Result:
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import verification
+        from ...plugin_utils.windows import verification
 
         nodes = self._locate(self.host) if self._task.args["step"] == "scan" else {}
         return {"changed": False, "nodes": {name: verification.scan(host, node) for name, node in nodes.items()}}

@@ -9,8 +9,8 @@ import ipaddress
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_number
+from .errors import FormatError
+from .untrusted_input import parse_number
 
 # RFC 1123, and the underscore that containers have in their names. Only digits and dots would be a broken address.
 _LABEL = re.compile(r"(?!-)[A-Za-z0-9_-]{1,63}(?<!-)\Z", re.ASCII)

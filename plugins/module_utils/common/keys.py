@@ -8,7 +8,7 @@ import difflib
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
+from .errors import ConfigError
 
 Spec = t.Mapping[str, t.Mapping[str, t.Any]]
 

@@ -18,8 +18,8 @@ import threading
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
+from .errors import EventStoreError
+from .space import format_byte_size
 
 # Names the socket. It must not begin with EVENTSTORE_, which a server started by the module would read as an option.
 VARIABLE = "ES_PROGRESS_SOCKET"

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Remedy
+from .errors import Playbook, Remedy
 
 T = t.TypeVar("T")
 Name = t.TypeVar("Name")

@@ -13,9 +13,9 @@ import re
 import typing as t
 from dataclasses import dataclass, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.releases import SERIES
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version
+from .errors import ConfigError
+from .releases import SERIES
+from .versions import Version
 
 LEGACY, ESDB, KURRENT = "legacy", "esdb", "kurrent"
 # How options are read: by the vendor's own library; as flat keys; as keys and sections of plugins.

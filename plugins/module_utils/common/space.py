@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
+from .errors import Playbook, Problem, Remedy
 
 MIB = 1024 * 1024
 CHUNK_BYTES = 256 * MIB

@@ -7,7 +7,7 @@ from __future__ import annotations
 import itertools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import is_name
+from .endpoint import is_name
 
 Cells = tuple[str, ...]
 

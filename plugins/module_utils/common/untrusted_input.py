@@ -12,7 +12,7 @@ import math
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
+from .errors import FormatError
 
 MAX_DEPTH = 32  # gossip has 3
 MAX_DIGITS = 64  # int() and float() of thousands of digits take long, or raise from Python 3.11 on

@@ -8,7 +8,7 @@ import contextlib
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import UpgradeError
+from .errors import UpgradeError
 
 # The code of a problem: a node runs, or last ran, another version than the planned one.
 OTHER_VERSION = "other-version"

@@ -16,7 +16,7 @@ import itertools
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint, is_any
+from ..common.endpoint import Endpoint, is_any
 
 Options = t.Mapping[str, t.Any]
 

@@ -10,12 +10,12 @@ import typing as t
 import unicodedata
 from dataclasses import dataclass
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint, is_ip
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import renamed_options
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import Option, OptionSet, Value
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.values import LIMITS
+from ..common import server_traits
+from ..common.endpoint import Endpoint, is_ip
+from ..common.errors import ConfigError
+from . import renamed_options
+from .options import Option, OptionSet, Value
+from .values import LIMITS
 
 DNS_NAME = r"[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?(\.[A-Za-z0-9_]([A-Za-z0-9_-]*[A-Za-z0-9_])?)*\.?"
 _WINDOWS_PATH = re.compile(r"[A-Za-z]:[\\/]|\\\\[^\\/]+[\\/]")

@@ -6,13 +6,9 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import WatchdogError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import (
-    WINDOWS_ABSOLUTE,
-    explain_bad_path,
-    normalize_path,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.watchdog import Entry, require_expressible
+from ..common.errors import WatchdogError
+from ..common.paths import WINDOWS_ABSOLUTE, explain_bad_path, normalize_path
+from .watchdog import Entry, require_expressible
 
 
 def render(nodes: t.Iterable[t.Sequence[str]], *, where: str = "watchdog file") -> str:

@@ -10,15 +10,10 @@ import re
 import typing as t
 from dataclasses import dataclass
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import (
-    MASK,
-    collect_secrets,
-    split_secrets,
-    tells_of_secret,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import file_text
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import LDAP_SECTION, Value
+from ..common.errors import ConfigError
+from ..common.secret import MASK, collect_secrets, split_secrets, tells_of_secret
+from . import file_text
+from .options import LDAP_SECTION, Value
 
 try:
     import yaml

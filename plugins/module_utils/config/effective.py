@@ -7,11 +7,11 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import values
+from ..common.errors import ConfigError, FormatError
+from . import values
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import Option, OptionSet, Value
+    from .options import Option, OptionSet, Value
 
 DEFAULT = "<DEFAULT>"
 

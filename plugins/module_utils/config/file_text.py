@@ -13,7 +13,7 @@ import os
 import re
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
+from ..common.errors import ConfigError
 
 # The mark of UTF-32 comes first, as it begins with that of UTF-16.
 _WIDE_MARKS = {

@@ -8,11 +8,11 @@ import functools
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import build_settings, read_settings
+from ..common import server_traits
+from ..common.errors import Problem
+from . import addresses
+from .options import option_set
+from .settings import build_settings, read_settings
 
 Options = dict[str, t.Any]
 # Option of a port -> the variable that sets it: up to 5.x, and from 20.6 on, where the names of the options differ.

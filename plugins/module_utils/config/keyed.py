@@ -14,13 +14,13 @@ import os
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, file_text
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Given, Layers
+from ..common import server_traits
+from ..common.errors import ConfigError, Problem
+from . import document, file_text
+from .effective import Given, Layers
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import Option, OptionSet
+    from .options import Option, OptionSet
 
 YAML, JSON, ENVIRONMENT, COMMAND_LINE = "Yaml", "Json", "Environment Variables", "Command Line"
 # What a server of the new name says of layers with the old one.

@@ -10,16 +10,11 @@ from __future__ import annotations
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, keyed, renamed_options, start
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import (
-    Effective,
-    Given,
-    Layers,
-    Refused,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import OptionSet
+from ..common import server_traits
+from ..common.errors import ConfigError
+from . import document, keyed, renamed_options, start
+from .effective import Effective, Given, Layers, Refused
+from .options import OptionSet
 
 CONFIG_FILE = "Config File"
 FILES = (CONFIG_FILE, keyed.YAML)

@@ -12,10 +12,10 @@ import re
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import FIRST_PASSWORDS_SUFFIX
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, file_text
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed, sets
+from ..common.errors import EventStoreError
+from ..common.paths import FIRST_PASSWORDS_SUFFIX
+from . import document, file_text
+from .certificates import installed, sets
 
 MAX_BYTES = 1024 * 1024  # no key and no configuration file is larger
 # The subdirectories that are searched. Any other may belong to another cluster.

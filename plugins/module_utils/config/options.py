@@ -13,11 +13,11 @@ import re
 import typing as t
 from dataclasses import dataclass, field, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import is_secret_option
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import node_options_generated
+from ..common import server_traits
+from ..common.endpoint import Endpoint
+from ..common.errors import ConfigError
+from ..common.secret import is_secret_option
+from . import node_options_generated
 
 VERSIONS = ("3.4.0", "4.0.3", "4.1.4", "5.0.11")
 KINDS = ("database", "manager")

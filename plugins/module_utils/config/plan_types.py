@@ -7,10 +7,10 @@ from __future__ import annotations
 import ntpath
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import join
+from ..common.paths import join
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ProblemFacts
+    from ..common.errors import ProblemFacts
 
 Options = dict[str, t.Any]
 

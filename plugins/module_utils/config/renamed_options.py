@@ -10,14 +10,8 @@ import re
 import typing as t
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import (
-    Option,
-    OptionSet,
-    flatten_name,
-    list_all_options,
-    option_set,
-)
+from ..common import server_traits
+from .options import Option, OptionSet, flatten_name, list_all_options, option_set
 
 # What 20.6 renamed; the second ones have the opposite value too. What 23.10 renamed is in the generated table.
 _RENAMED = {

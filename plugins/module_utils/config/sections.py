@@ -7,8 +7,8 @@ from __future__ import annotations
 import json
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import document
+from ..common.errors import ConfigError
+from . import document
 
 Change = tuple[int, int, str]  # the start and the end of the old text, and the new one
 

@@ -14,10 +14,10 @@ import re
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, file_text, keyed
+from ..common import server_traits
+from ..common.errors import ConfigError, FormatError
+from ..common.untrusted_input import parse_json
+from . import document, file_text, keyed
 
 Key = tuple[str, ...]  # in lower case
 

@@ -12,9 +12,9 @@ from __future__ import annotations
 import posixpath
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective, Refused
+from ..common import server_traits
+from . import addresses
+from .effective import Effective, Refused
 
 Finding = tuple[str, str, str]  # the option, what is wrong with it, what to do
 Value = t.Callable[[str], t.Any]

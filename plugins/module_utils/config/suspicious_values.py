@@ -6,10 +6,10 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import is_any
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, checks
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import DEFAULT, Effective
+from ..common import server_traits
+from ..common.endpoint import is_any
+from . import addresses, checks
+from .effective import DEFAULT, Effective
 
 
 def describe_suspicious_values(effective: Effective) -> list[str]:

@@ -11,19 +11,9 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import (
-    OptionSet,
-    flatten_name,
-    list_all_options,
-    option_set,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.renamed_options import (
-    CLIENT_TCP,
-    TCP_SECTION,
-    find_present_option,
-    is_of_any_version,
-)
+from ..common import server_traits
+from .options import OptionSet, flatten_name, list_all_options, option_set
+from .renamed_options import CLIENT_TCP, TCP_SECTION, find_present_option, is_of_any_version
 
 # What a server can do without, and why. Sources: the vendor's upgrade guides, and its changelog.
 _LEFT_OUT = {

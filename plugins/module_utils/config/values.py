@@ -9,10 +9,10 @@ import re
 import socket
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import Option, Value
+from ..common import server_traits
+from ..common.endpoint import Endpoint
+from ..common.errors import FormatError
+from .options import Option, Value
 
 _INTEGER = re.compile(r"[\t-\r ]*([+-]?[0-9]+)[\t-\r ]*")
 LIMITS = {"int": 2**31, "int64": 2**63}

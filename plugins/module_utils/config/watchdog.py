@@ -13,8 +13,8 @@ import re
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import WatchdogError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers, options
+from ..common.errors import WatchdogError
+from . import layers, options
 
 # Every version knows --config; the version matters for no line of this file.
 DATABASE_VERSION = "3.4.0"

@@ -13,17 +13,12 @@ import collections
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import MASK
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import values
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import DEFAULT, Effective, Setting
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import (
-    Option,
-    OptionSet,
-    Value,
-    option_set,
-)
+from ..common import server_traits
+from ..common.errors import ConfigError, FormatError
+from ..common.secret import MASK
+from . import values
+from .effective import DEFAULT, Effective, Setting
+from .options import Option, OptionSet, Value, option_set
 
 HEADING = "MODIFIED OPTIONS:"
 

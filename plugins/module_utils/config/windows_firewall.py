@@ -12,8 +12,8 @@ import ipaddress
 import ntpath
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import network
+from ..host.windows import network
+from . import addresses
 
 ANY = "Any"
 # Enabled, Direction, Action, Profile and Protocol of a rule that ``script.set_firewall_rule`` has written.

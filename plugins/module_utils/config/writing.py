@@ -6,18 +6,10 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import checks, sections, values
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.document import (
-    Document,
-    Item,
-    format_option_line,
-    join_raw_list,
-    read,
-    read_written,
-    to_text,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import OptionSet, Value
+from ..common.errors import ConfigError
+from . import checks, sections, values
+from .document import Document, Item, format_option_line, join_raw_list, read, read_written, to_text
+from .options import OptionSet, Value
 
 
 def render(options: OptionSet, wanted: t.Mapping[str, object], *, header: str = "") -> str:

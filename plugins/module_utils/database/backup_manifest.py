@@ -12,10 +12,10 @@ import zlib
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, blame_file, is_damage
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import File
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import read_time
+from ..common.errors import FormatError, blame_file, is_damage
+from ..common.untrusted_input import parse_json
+from .disk import File
+from .log.points import read_time
 
 MANIFEST = "backup.json"
 # The layout of a backup. Another one is not read.

@@ -7,15 +7,10 @@ from __future__ import annotations
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import (
-    Finding,
-    Kind,
-    classify_error,
-    refuse_log,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
+from ..common.data_files import WRITER
+from ..common.errors import FormatError
+from ..host.files import state_files
+from .findings import Finding, Kind, classify_error, refuse_log
 
 # WRITER: where the log ends. EPOCH: where the newest epoch begins. CHASER: how far the node has processed its log.
 # TRUNCATE: where the node cuts its log at the next start, or -1.

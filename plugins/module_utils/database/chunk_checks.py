@@ -7,18 +7,13 @@ from __future__ import annotations
 import os
 import zlib
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import CHUNK
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding, Kind
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.verifying_read import (
-    Checksums,
-    ServerChecksum,
-    read_blocks,
-    read_open_file,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.links import open_file
+from ..host.files.links import open_file
+from . import backup_manifest
+from .chunk_files import CHUNK
+from .findings import Finding, Kind
+from .integrity import last_verification
+from .integrity.verifying_read import Checksums, ServerChecksum, read_blocks, read_open_file
+from .log.reader import Log
 
 
 def list_known(log: Log) -> list[Finding]:

@@ -19,22 +19,14 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, blame_file
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    checkpoints,
-    chunk_files,
-    data_directory,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import CHASER, EPOCH, TRUNCATE
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
-    DataDirectory,
-    Gaps,
-    find_table_names,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Kind
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import HEADER_BYTES
+from ..common import data_files
+from ..common.errors import FormatError, blame_file
+from . import checkpoints, chunk_files, data_directory
+from .checkpoints import CHASER, EPOCH, TRUNCATE
+from .chunk_files import Chunk
+from .data_directory import DataDirectory, Gaps, find_table_names
+from .findings import Kind
+from .identity import HEADER_BYTES
 
 
 class BadChunk(FormatError):

@@ -17,22 +17,12 @@ import typing as t
 from dataclasses import dataclass
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import HEAD_BYTES, WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    CorruptionError,
-    Playbook,
-    Remedy,
-    StorageError,
-    is_damage,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import checkpoints, chunk_files, identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import (
-    EPOCH,
-    TRUNCATE,
-    Checkpoints,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import CHUNK, Chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Kind, suppress_faults
+from ..common.data_files import HEAD_BYTES, WRITER
+from ..common.errors import CorruptionError, Playbook, Remedy, StorageError, is_damage
+from . import checkpoints, chunk_files, identity
+from .checkpoints import EPOCH, TRUNCATE, Checkpoints
+from .chunk_files import CHUNK, Chunk
+from .findings import Kind, suppress_faults
 
 # From 20.10 on, the next epoch's number is above this file's. With such a lead, nodes won 4 of 4 elections (measured).
 PROPOSAL, EPOCH_LEAD = "proposal.chk", 1000

@@ -16,21 +16,12 @@ import sys
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    CorruptionError,
-    ServiceError,
-    blame_file,
-    is_damage,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import contents, gate
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import ASIDE, COPY
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.verifying_read import (
-    Checksums,
-    ServerChecksum,
-    read_open_file,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, directories, state_files
+from ..common.errors import CorruptionError, ServiceError, blame_file, is_damage
+from ..host import procfs
+from ..host.files import atomic, directories, state_files
+from . import contents, gate
+from .data_directory import ASIDE, COPY
+from .integrity.verifying_read import Checksums, ServerChecksum, read_open_file
 
 MIB = 1024 * 1024
 # Writeback starts after each slice, and is awaited after each batch. A backup to the node's own disk awaits each

@@ -8,9 +8,9 @@ import itertools
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import reader
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import Record, is_generated
+from ..common.errors import FormatError
+from .log import reader
+from .log.records import Record, is_generated
 
 if t.TYPE_CHECKING:
     from pathlib import Path

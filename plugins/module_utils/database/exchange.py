@@ -16,32 +16,16 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    FormatError,
-    ServiceError,
-    blame_file,
-    is_damage,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    backup_manifest,
-    checkpoints,
-    contents,
-    data_directory,
-    move_aside,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
-    ASIDE,
-    COPY,
-    JOURNAL,
-    DataDirectory,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL, NODE_MODE, Disk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX, DataDirectories
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
+from ..common.data_files import WRITER
+from ..common.errors import FormatError, ServiceError, blame_file, is_damage
+from ..common.untrusted_input import parse_json
+from ..host.files import state_files
+from . import backup_manifest, checkpoints, contents, data_directory, move_aside
+from .data_directory import ASIDE, COPY, JOURNAL, DataDirectory
+from .disk import LOCAL, NODE_MODE, Disk
+from .file_key import FileKey
+from .integrity import last_verification
+from .move_aside import DB, INDEX, DataDirectories
 
 LAST = str(FileKey(DB, WRITER))  # the last file to move in
 FORMAT = 1

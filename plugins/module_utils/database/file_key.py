@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX
+from .move_aside import DB, INDEX
 
 
 class FileKey(t.NamedTuple):

@@ -21,12 +21,12 @@ import stat
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import DistributionError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, locations
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.directories import KEPT
+from ..common import data_files
+from ..common.errors import DistributionError
+from ..host import procfs
+from ..host.files import atomic, locations
+from ..host.files.directories import KEPT
+from . import data_directory
 
 if t.TYPE_CHECKING:
     AnyPath = t.Union[str, os.PathLike[str]]

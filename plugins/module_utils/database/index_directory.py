@@ -13,9 +13,9 @@ import os
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
+from ..common.errors import Problem, ServiceError
+from ..host.files import locations
+from . import data_directory
 
 DANGER = "At each start a node deletes every file in its Index that is not a part of the index"
 SET_INDEX = "Set Index in eventstore_database_options to a directory of its own, or remove it: the default is Db/index"
@@ -68,7 +68,7 @@ def check_file_names(index: str, names: t.Iterable[str]) -> list[Problem]:
         if data_directory.is_database(foreign)
         else "Move these files to another directory, or set another Index"
     )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate  # rarely used
+    from . import gate  # rarely used
 
     return [report(index, f"has other files: {gate.list_names(foreign)}", hint)]
 

@@ -17,22 +17,15 @@ import typing as t
 import uuid
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, blame_file
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory, gate, scavenge_safety
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.index_tables import (
-    ENTRY_BYTES,
-    MIDPOINTS_VERSION,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.checksums import is_valid_map
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import WINDOW_BYTES, Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import (
-    COMMIT,
-    COMMITTED,
-    SCAVENGE_POINTS,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.links import open_file
+from ..common import meter
+from ..common.errors import FormatError, blame_file
+from ..host.files.links import open_file
+from . import data_directory, gate, scavenge_safety
+from .disk import LOCAL
+from .index_tables import ENTRY_BYTES, MIDPOINTS_VERSION
+from .integrity.checksums import is_valid_map
+from .log.reader import WINDOW_BYTES, Log
+from .log.records import COMMIT, COMMITTED, SCAVENGE_POINTS
 
 BLOOM = ".bloomfilter"
 _HEADER_BYTES, _FOOTER_BYTES, _MD5_BYTES = 128, 128, 16

@@ -20,13 +20,9 @@ import re
 import typing as t
 from dataclasses import dataclass
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import ANY_HISTORY, ORIGINAL
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import (
-    SECOND,
-    format_second,
-    read_time,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
+from .identity import ANY_HISTORY, ORIGINAL
+from .log.points import SECOND, format_second, read_time
+from .restore_name import RestoreName
 
 # A description of a log lists at most this many of its newest epochs.
 LISTED_EPOCHS = 200

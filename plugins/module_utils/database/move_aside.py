@@ -11,11 +11,11 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import ASIDE, DataDirectory
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL, Disk
+from ..common.data_files import WRITER
+from ..common.errors import ServiceError
+from . import data_directory
+from .data_directory import ASIDE, DataDirectory
+from .disk import LOCAL, Disk
 
 # Where a node has its database and its index.
 DB, INDEX = "db", "index"

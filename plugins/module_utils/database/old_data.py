@@ -9,14 +9,10 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
-    ASIDE,
-    COPY,
-    DataDirectory,
-)
+from ..common.data_files import WRITER
+from ..common.errors import Playbook
+from ..common.space import format_byte_size
+from .data_directory import ASIDE, COPY, DataDirectory
 
 
 class OldData(t.TypedDict):

@@ -19,24 +19,14 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter, server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    DistributionError,
-    HostError,
-    ServiceError,
-    StorageError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import contents, index_tables
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
-    INDEX_FILE,
-    INDEX_MAP,
-    OLD_INDEX,
-    DataDirectory,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL, Disk
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import directories
+from ..common import meter, server_traits
+from ..common.errors import DistributionError, HostError, ServiceError, StorageError
+from ..common.space import format_byte_size
+from ..common.versions import is_release
+from ..host.files import directories
+from . import contents, index_tables
+from .data_directory import INDEX_FILE, INDEX_MAP, OLD_INDEX, DataDirectory
+from .disk import LOCAL, Disk
 
 FIRST_FORMAT = 1
 # Opens a directory of a host: yields its disk, and the path by which that disk knows it.

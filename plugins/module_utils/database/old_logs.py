@@ -9,7 +9,7 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate
+from . import gate
 
 _DAY = re.compile(r"\d{4}-\d{2}-\d{2}")
 DAY_S = 86400

@@ -7,9 +7,9 @@ from __future__ import annotations
 import os
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory, gate
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
+from ..common.errors import Problem, ServiceError
+from ..host.files import locations
+from . import data_directory, gate
 
 
 class Directories(t.NamedTuple):

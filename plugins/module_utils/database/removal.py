@@ -11,11 +11,11 @@ from __future__ import annotations
 import os
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import DistributionError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.directories import Others, opened
+from ..common.errors import DistributionError
+from ..host import procfs
+from ..host.files import locations
+from ..host.files.directories import Others, opened
+from . import gate
 
 # Under this name a node keeps its index in its database, unless an option names another place.
 INDEX = "index"

@@ -8,10 +8,10 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import Lineage
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, UNIX_EPOCH
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
+from ..common.errors import FormatError
+from .lineage import Lineage
+from .log.points import SECOND, UNIX_EPOCH
+from .log.reader import Log
 
 
 class LogEnd(t.TypedDict):

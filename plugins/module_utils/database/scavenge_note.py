@@ -14,12 +14,12 @@ import hashlib
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import read_ends
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import ASIDE, SCAVENGED_CHUNKS
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
+from ..common.errors import FormatError
+from ..common.untrusted_input import parse_json
+from .chunk_files import read_ends
+from .data_directory import ASIDE, SCAVENGED_CHUNKS
+from .integrity import last_verification
+from .log.reader import Log
 
 _IMPORT = "import"  # an entry like the note itself, for the last imported log that was restored
 

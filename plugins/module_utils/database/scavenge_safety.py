@@ -11,12 +11,12 @@ from __future__ import annotations
 import bisect
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk, read_ends
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import Lineage
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.scavenge_note import read_position
+from .chunk_files import Chunk, read_ends
+from .lineage import Lineage
+from .scavenge_note import read_position
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
+    from .log.reader import Log
 
 REPORT_BYTES = 16 * 1024 * 1024  # how far after a scavenge point its first report is searched for
 

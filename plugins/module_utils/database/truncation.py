@@ -11,14 +11,10 @@ import contextlib
 import os
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import (
-    CHECKPOINT_BYTES,
-    TRUNCATE,
-    read_checkpoint,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import CHUNK
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding, Kind
+from ..common.errors import EventStoreError
+from .checkpoints import CHECKPOINT_BYTES, TRUNCATE, read_checkpoint
+from .chunk_files import CHUNK
+from .findings import Finding, Kind
 
 INCOMPLETE = Finding(TRUNCATE, Kind.EMPTY_TRUNCATE).text
 

@@ -11,11 +11,11 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files, data_directory
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, state_files
+from ..common import data_files
+from ..common.errors import Playbook, Remedy
+from ..host import procfs
+from ..host.files import atomic, state_files
+from . import chunk_files, data_directory
 
 VARIABLE = "eventstore_managed"
 CODE = "unmanaged"

@@ -7,18 +7,13 @@ from __future__ import annotations
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    FormatError,
-    Playbook,
-    Problem,
-    Remedy,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import seeds, values
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence import record
+from ..common.errors import FormatError, Playbook, Problem, Remedy
+from ..common.untrusted_input import make_printable
+from ..config import seeds, values
+from .fence import record
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective, Setting
+    from ..config.effective import Effective, Setting
 
 # Of the class of change of an option, see config.options.CHANGES.
 _SITE = Playbook("site")

@@ -12,8 +12,8 @@ import json
 import os
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import join
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
+from ..common.paths import join
+from ..host.files import atomic
 
 
 class Marker(t.NamedTuple):

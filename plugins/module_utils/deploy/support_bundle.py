@@ -15,19 +15,11 @@ import typing as t
 from datetime import datetime
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import (
-    MASK,
-    collect_secrets,
-    mask_task_arguments,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, file_text
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import (
-    SECOND,
-    UNIX_EPOCH,
-    parse_time,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
+from ..common.errors import ConfigError
+from ..common.secret import MASK, collect_secrets, mask_task_arguments
+from ..config import document, file_text
+from ..database.log.points import SECOND, UNIX_EPOCH, parse_time
+from ..host import procfs, programs
 
 Files = t.Iterator[tuple[str, bytes]]
 

@@ -11,8 +11,8 @@ import pwd
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import Program
+from ..common.errors import ServiceError
+from .programs import Program
 
 # The number of an account that an earlier task would make, were this not check mode; no one's files have it.
 NOT_YET_MADE = -2

@@ -10,9 +10,9 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import Waited, wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ..common import meter
+from ..common.wait import Waited, wait_until
+from . import procfs
 
 T = t.TypeVar("T")
 

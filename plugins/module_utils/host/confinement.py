@@ -14,7 +14,7 @@ import struct
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ..common.errors import ServiceError
 
 _CLONE_NEWNET, _SIOCSIFFLAGS, _IFF_UP = 0x40000000, 0x8914, 1
 _SYSTEMD = Path("/run/systemd/system")

@@ -12,9 +12,9 @@ import typing as t
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations, secret
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.payload import skip_last_collection
+from ..common import explanations, secret
+from ..common.errors import EventStoreError
+from .payload import skip_last_collection
 
 try:
     from ansible.module_utils.secrets import register_secrets  # type: ignore[import-not-found]

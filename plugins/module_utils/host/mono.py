@@ -14,8 +14,8 @@ import shlex
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.server_traits import Traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ..common.server_traits import Traits
+from . import procfs
 
 ASSEMBLY, LAUNCHER = Traits.windows_executable, Traits.executable
 _RUNTIME = re.compile("mono(-sgen|-boehm)?|cli")

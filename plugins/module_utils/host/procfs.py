@@ -14,9 +14,9 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import mask_command
+from ..common.endpoint import Endpoint
+from ..common.errors import ServiceError
+from ..common.secret import mask_command
 
 PROC = Path("/proc")
 ANY_IP = ("0.0.0.0", "::")

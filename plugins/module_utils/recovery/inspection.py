@@ -16,36 +16,23 @@ import zlib
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    ConfigError,
-    EventStoreError,
-    FormatError,
-    Playbook,
-    Remedy,
-    ServiceError,
-    Shell,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory, move_aside
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_checks import check_range, list_known
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.history_marker import read_mark
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History, find_last_promotion
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import (
-    event_selection,
-    json_export,
-    messages,
-    summary,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.chunks import open_chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, parse_point
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import format_finding, open_log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import COMMITTED, Record
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, lookup, store
+from ..common import meter
+from ..common.errors import ConfigError, EventStoreError, FormatError, Playbook, Remedy, ServiceError, Shell
+from ..common.untrusted_input import make_printable
+from ..database import data_directory, move_aside
+from ..database.chunk_checks import check_range, list_known
+from ..database.history_marker import read_mark
+from ..database.lineage import History, find_last_promotion
+from ..database.log import event_selection, json_export, messages, summary
+from ..database.log.chunks import open_chunk
+from ..database.log.points import Point, parse_point
+from ..database.log.reader import format_finding, open_log
+from ..database.log.records import COMMITTED, Record
+from ..host import procfs
+from .backup import catalog, lookup, store
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
+    from ..database.log.reader import Log
 
 Params = t.Mapping[str, t.Any]
 Send = t.Callable[[t.Union[dict[str, t.Any], bytes]], None]

@@ -14,45 +14,25 @@ import sys
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    FormatError,
-    Playbook,
-    Remedy,
-    ServiceError,
-    blame_file,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, file_text, writing
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    backup_manifest,
-    contents,
-    data_directory,
-    disk,
-    gate,
-    history_marker,
-    identity,
-    index_directory,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import FORMER
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import Corrupt
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.index import list_directories_of_nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import (
-    atomic,
-    directories,
-    locations,
-    state_files,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import planned
+from ..common import meter
+from ..common.data_files import WRITER
+from ..common.errors import FormatError, Playbook, Remedy, ServiceError, blame_file
+from ..config import document, file_text, writing
+from ..config.options import option_set
+from ..database import backup_manifest, contents, data_directory, disk, gate, history_marker, identity, index_directory
+from ..database.data_directory import FORMER
+from ..database.disk import Corrupt
+from ..database.integrity import last_verification
+from ..deploy.plan.index import list_directories_of_nodes
+from ..host import procfs
+from ..host.files import atomic, directories, locations, state_files
+from ..service.running import data
+from ..service.starting.place import Place
+from ..service.units import planned
+from .backup import node_copy
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import NodePlan
+    from ..config.plan_types import NodePlan
 
 
 class MovedDirectory(t.NamedTuple):

@@ -9,26 +9,20 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations, meter, server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    CorruptionError,
-    EventStoreError,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import scavenge_note, scavenge_safety
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import LAST_SCAVENGE
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.verifier import Verification
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity, procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import server_scavenge
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results, timers, units
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import job_lock
+from ..cluster.admin.client import Admin
+from ..common import explanations, meter, server_traits
+from ..common.errors import Again, CorruptionError, EventStoreError, Remedy, ServiceError
+from ..common.space import format_byte_size
+from ..database import scavenge_note, scavenge_safety
+from ..database.data_directory import LAST_SCAVENGE
+from ..database.integrity import last_verification
+from ..database.integrity.verifier import Verification
+from ..database.log.reader import Log
+from ..host import activity, procfs
+from ..host.files import state_files
+from ..service.stopping import job_lock
+from . import server_scavenge
+from .jobs import results, timers, units
 
 REFUSED = "not scavenged"
 

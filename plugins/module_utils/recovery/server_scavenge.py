@@ -19,29 +19,18 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations, server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    FormatError,
-    GossipError,
-    Playbook,
-    Remedy,
-    ServiceError,
-    StorageError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import (
-    make_printable,
-    parse_json,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import messages, undeleted
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_second
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
+from ..common import explanations, server_traits
+from ..common.errors import Again, FormatError, GossipError, Playbook, Remedy, ServiceError, StorageError
+from ..common.untrusted_input import make_printable, parse_json
+from ..common.wait import wait_until
+from ..database import data_directory
+from ..database.log import messages, undeleted
+from ..database.log.points import format_second
+from ..database.log.reader import Log
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
+    from ..cluster.admin.client import Admin
+    from ..cluster.gossip.view import Target
 
 PATH = "/admin/scavenge"
 SYNC_ONLY = f"{PATH}?syncOnly=true"

@@ -8,14 +8,7 @@ import contextlib
 import shlex
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    SEE_STATUS,
-    Again,
-    Playbook,
-    Remedy,
-    Shell,
-    adapt_remedies,
-)
+from ..common.errors import SEE_STATUS, Again, Playbook, Remedy, Shell, adapt_remedies
 
 _CONTROLLER = "the controller"
 

@@ -9,47 +9,28 @@ import typing as t
 from dataclasses import replace
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import secret, server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    ConfigError,
-    Playbook,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import DEPLOY
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import (
-    document,
-    file_text,
-    renamed_options,
-    translation,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.files import journal
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import find_python
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import obstacles
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import (
-    keep_installed,
-    systemd,
-    unit_files,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import (
-    Definition,
-    Provider,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import next_start, process_tree
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import (
-    ServiceProcesses,
-    make_start,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import PRESENT, STOPS, Outcome
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import unit_name, unit_start
+from ..common import secret, server_traits
+from ..common.errors import ConfigError, Playbook, ServiceError
+from ..common.sentences import DEPLOY
+from ..common.wait import wait_until
+from ..config import document, file_text, renamed_options, translation
+from ..config.files import journal
+from ..config.options import option_set
+from ..host.programs import find_python
+from .controlling import obstacles
+from .controlling.control import Control
+from .providers import keep_installed, systemd, unit_files
+from .providers.definition import Definition, Provider
+from .running import next_start, process_tree
+from .running.processes import ServiceProcesses, make_start
+from .states import PRESENT, STOPS, Outcome
+from .units import unit_name, unit_start
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.upgrade import Upgrade
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Output, ServiceOptions
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.server_start import Start
+    from ..config.effective import Effective
+    from .defining.upgrade import Upgrade
+    from .request import Output, ServiceOptions
+    from .running.server_start import Start
 
 # A reload takes options that the next start would refuse (measured), so they are checked before it, too.
 NEED_CONFIG = ("started", "restarted", "reloaded")
@@ -137,7 +118,7 @@ def _replace(request: ServiceOptions, output: Output, result: Outcome, **given: 
             hint="Use it with kind: database, state: started or stopped, executable and config, on a host that "
             "runs systemd",
         )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import replacement  # rarely used
+    from .defining import replacement  # rarely used
 
     return replacement.replace_service(
         _make_running(request, output), request.replaces, request.state, result=result, **given
@@ -161,9 +142,7 @@ def _make_control(request: ServiceOptions, output: Output, **given: t.Any) -> Co
     else:
         control = Control(_make_running(request, output), **given)
     if request.redefine is None and request.state in PRESENT and control.running.provider.unit:
-        from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import (
-            redefinition,  # rarely used
-        )
+        from .defining import redefinition  # rarely used
 
         for warning in redefinition.check(control.running, request):
             output.warn(warning)
@@ -171,7 +150,7 @@ def _make_control(request: ServiceOptions, output: Output, **given: t.Any) -> Co
 
 
 def _make_upgrade(request: ServiceOptions, output: Output, given: t.Mapping[str, t.Any], **control: t.Any) -> Upgrade:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import upgrade  # rarely used
+    from .defining import upgrade  # rarely used
 
     if request.state != "restarted":
         raise ServiceError("an upgrade is a restart", where="upgrade", hint="Use state: restarted")
@@ -195,7 +174,7 @@ def _read_previous_environment(old: ServiceOptions) -> t.Mapping[str, str]:
 def _make_kept(request: ServiceOptions, output: Output) -> ServiceProcesses:
     """Describe the service as it is installed, except for the parts that the task may redefine."""
     if not systemd.runs(request.provider):
-        from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import daemon  # rarely used
+        from .providers import daemon  # rarely used
 
         return _make_running(daemon.follow_record(request), output)
     unit = systemd.read_installed(request.name)
@@ -304,7 +283,7 @@ def _choose_provider(request: ServiceOptions, definition: Definition, *, writes_
             where="enabled",
             hint="Remove the option, or use provider: systemd on a host that runs systemd",
         )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import daemon  # rarely used
+    from .providers import daemon  # rarely used
 
     return daemon.ProcessProvider(definition)
 

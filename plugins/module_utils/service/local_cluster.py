@@ -8,13 +8,13 @@ import contextlib
 import os
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import facts
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import names, sweep, tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import loading
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import discovery
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import installed
+from ..cluster.gossip import facts
+from ..common.endpoint import Endpoint
+from ..common.errors import ConfigError, ServiceError
+from ..common.http import names, sweep, tls
+from ..config.certificates import loading
+from .running import discovery
+from .units import installed
 
 
 def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:

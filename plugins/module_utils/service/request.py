@@ -9,10 +9,10 @@ import socket
 import typing as t
 from dataclasses import dataclass, field, fields, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import REHEARSE, STOPS
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.cluster_options import ClusterOptions
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
+from ..host import accounts
+from .states import REHEARSE, STOPS
+from .stopping.cluster_options import ClusterOptions
+from .stopping.peers import ClusterClient
 
 # The defaults of the times in the option ``cluster``, in seconds.
 TIMES = {"settle": 1.0, "wait": 15.0, "stall": 120.0, "calm": 2.0}

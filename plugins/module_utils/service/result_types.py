@@ -7,9 +7,9 @@ from __future__ import annotations
 import typing as t
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watched
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import RemedyFacts
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.cluster_options import Servers
+    from ..cluster.gossip.timeline import Watched
+    from ..common.errors import RemedyFacts
+    from .stopping.cluster_options import Servers
 
 
 class Process(t.TypedDict):

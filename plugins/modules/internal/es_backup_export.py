@@ -78,9 +78,9 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import export
+from ...module_utils.host.module import finish
+from ...module_utils.recovery.backup import store
+from ...module_utils.recovery.exporting import export
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "dest": {"type": "path", "required": True},

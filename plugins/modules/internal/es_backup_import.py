@@ -93,9 +93,9 @@ from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.importing import imported_backup
+from ...module_utils.host.module import finish
+from ...module_utils.recovery.backup import store
+from ...module_utils.recovery.importing import imported_backup
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "source": {"type": "path", "required": True},

@@ -129,11 +129,11 @@ from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, mounts, store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import sources
+from ...module_utils.database import backup_manifest
+from ...module_utils.host.module import finish
+from ...module_utils.recovery.backup import catalog, mounts, store
+from ...module_utils.recovery.jobs import results
+from ...module_utils.recovery.repository import sources
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "cluster": {"type": "str", "required": True},

@@ -101,14 +101,14 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, state_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish, require_yaml
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store, trial_start
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import drill
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import repository_proof, results
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import node_upload, settings
+from ...module_utils.common.errors import ServiceError
+from ...module_utils.database import move_aside
+from ...module_utils.host.files import atomic, state_files
+from ...module_utils.host.module import DiscreetModule, finish, require_yaml
+from ...module_utils.recovery.backup import store, trial_start
+from ...module_utils.recovery.exporting import drill
+from ...module_utils.recovery.jobs import repository_proof, results
+from ...module_utils.recovery.repository import node_upload, settings
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     **trial_start.ARGUMENTS,

@@ -63,9 +63,9 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import download, store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_task
+from ...module_utils.host.module import finish
+from ...module_utils.recovery.backup import download, store
+from ...module_utils.recovery.restore.stored import stored_task
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "cluster": {"type": "str", "required": True},

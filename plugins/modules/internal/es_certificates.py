@@ -141,13 +141,13 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, Playbook, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import CertificateFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import leftovers
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed, sets, trial
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates.sets import Certificates
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish, get_tmpdir
+from ...module_utils.common.errors import ConfigError, Playbook, Remedy
+from ...module_utils.common.http.certificate import CertificateFacts
+from ...module_utils.config import leftovers
+from ...module_utils.config.certificates import installed, sets, trial
+from ...module_utils.config.certificates.sets import Certificates
+from ...module_utils.host import accounts
+from ...module_utils.host.module import finish, get_tmpdir
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "state": {"choices": ["present", "checked", "tried", "authority", "secrets"], "default": "present"},

@@ -87,18 +87,15 @@ changes:
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import users
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish, require_yaml
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import source_node, store, trial_start
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.node_backup import (
-    leave_out_misread_index,
-    require_readable,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import clone
+from ...module_utils.cluster.admin import users
+from ...module_utils.cluster.gossip import query
+from ...module_utils.common import server_traits
+from ...module_utils.common.errors import ConfigError
+from ...module_utils.common.http import tls
+from ...module_utils.host.module import DiscreetModule, finish, require_yaml
+from ...module_utils.recovery.backup import source_node, store, trial_start
+from ...module_utils.recovery.backup.node_backup import leave_out_misread_index, require_readable
+from ...module_utils.recovery.restore.staging import clone
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     **trial_start.ARGUMENTS,

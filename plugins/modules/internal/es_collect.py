@@ -77,8 +77,8 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy import support_bundle
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish, require_yaml
+from ...module_utils.deploy import support_bundle
+from ...module_utils.host.module import finish, require_yaml
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "path": {"type": "path", "required": True},

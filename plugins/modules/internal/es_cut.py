@@ -155,12 +155,12 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import calls
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import blueprint
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import cut_task
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_task
+from ...module_utils.host import calls
+from ...module_utils.host.module import finish
+from ...module_utils.recovery.backup import store
+from ...module_utils.recovery.restore.staging import blueprint
+from ...module_utils.recovery.restore.steps import cut_task
+from ...module_utils.recovery.restore.stored import stored_task
 
 STEPS = ["survey", "choose", "compare", "describe", "derive", "remove", "advise", "find_spans", "show_spans"]
 STEPS += ["list_applied", "list_stored", "check_stored", "check_protection", "list_ends", "call"]

@@ -79,10 +79,10 @@ from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import DistributionError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate, old_logs, removal
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
+from ...module_utils.common.errors import DistributionError
+from ...module_utils.database import gate, old_logs, removal
+from ...module_utils.host.module import finish
+from ...module_utils.service.running import data
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "directories": {"type": "list", "elements": "path", "required": True},

@@ -78,9 +78,9 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence import firewall, record, rules
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
+from ...module_utils.config.certificates import installed
+from ...module_utils.deploy.fence import firewall, record, rules
+from ...module_utils.host.module import finish
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "state": {

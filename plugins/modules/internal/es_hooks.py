@@ -90,8 +90,8 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy import hook_marker
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
+from ...module_utils.deploy import hook_marker
+from ...module_utils.host.module import finish
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "state": {"type": "str", "choices": ["checked", "begun", "finished"], "default": "checked"},

@@ -163,10 +163,10 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import messages
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import inspection
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
+from ...module_utils.database.log import messages
+from ...module_utils.host.module import finish
+from ...module_utils.recovery import inspection
+from ...module_utils.recovery.backup import store
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "cluster": {"type": "str", "required": True},

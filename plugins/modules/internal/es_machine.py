@@ -88,11 +88,11 @@ import json
 import os
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.payload import compile_once
+from ...module_utils.host.payload import compile_once
 
 # All other files of the collection are imported after compile_once.
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule
+    from ...module_utils.host.module import DiscreetModule
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "parts": {
@@ -114,7 +114,7 @@ def run(module: DiscreetModule, changed_by: list[str]) -> dict[str, t.Any]:
     """Inspect the machine as es_preflight does, deploy it, or bring a file that Ansible has changed to the disk."""
     steps = json.loads(module.params["steps"])
     if "sync" in steps:
-        from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
+        from ...module_utils.host.files import atomic
 
         if os.path.exists(steps["sync"]):
             atomic.sync_file(steps["sync"])
@@ -122,7 +122,7 @@ def run(module: DiscreetModule, changed_by: list[str]) -> dict[str, t.Any]:
         return {"changed": False}
     if "es_preflight" not in steps:
         return _deploy(module, steps, changed_by)
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.preflight import inspect
+    from ...module_utils.deploy.checks.preflight import inspect
 
     given = steps["es_preflight"]
     return {"changed": False, **inspect(given["plan"], controller_time=given["controller_time"])}
@@ -133,11 +133,11 @@ def _deploy(module: DiscreetModule, steps: dict[str, t.Any], changed_by: list[st
 
     The name of each module that has made a change is appended to ``changed_by``.
     """
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common import secret
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.files import task as files
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import task as software
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service import task as service
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+    from ...module_utils.common import secret
+    from ...module_utils.config.files import task as files
+    from ...module_utils.deploy.software import task as software
+    from ...module_utils.service import task as service
+    from ...module_utils.service.starting import holds
 
     for config, owner in steps.get("holds", {}).items():
         holds.require_own(config, owner)
@@ -159,8 +159,8 @@ def _deploy(module: DiscreetModule, steps: dict[str, t.Any], changed_by: list[st
 
 def _is_protected(module: DiscreetModule, service: str) -> bool:
     """Tell whether automatic updates leave a service alone, so that es_patch would have nothing to do or to say."""
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import patches, reboots
-    from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs, vendor
+    from ...module_utils.deploy.software import patches, reboots
+    from ...module_utils.host import programs, vendor
 
     module.run_command_environ_update = dict(programs.ENGLISH)
     ask = module.run_command
@@ -178,11 +178,7 @@ def _copy_with_arguments(module: DiscreetModule, work: t.Any, arguments: dict[st
 
 def main() -> None:
     compile_once()
-    from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import (
-        DiscreetModule,
-        finish,
-        require_yaml,
-    )
+    from ...module_utils.host.module import DiscreetModule, finish, require_yaml
 
     steps = {"type": "str", "no_log": True}
     module = DiscreetModule(argument_spec={**ARGUMENTS, "steps": steps}, supports_check_mode=True)

@@ -53,13 +53,13 @@ answer:
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.payload import compile_once
+from ...module_utils.host.payload import compile_once
 
 
 def main() -> None:
     compile_once()  # several calls fall into the outage
-    from ansible_collections.eventstore.cluster.plugins.module_utils.host import calls
-    from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish, require_yaml
+    from ...module_utils.host import calls
+    from ...module_utils.host.module import finish, require_yaml
 
     module = AnsibleModule(
         argument_spec={"step": {"type": "str"}, "call": {"type": "str", "no_log": True}}, supports_check_mode=True
@@ -70,15 +70,8 @@ def main() -> None:
 
 def list_called_files() -> tuple[object, ...]:
     """Make Ansible send these files. Each call loads only the one that it needs."""
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import log_checks
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import (
-        client_settings,
-        later_events,
-        listing,
-        queries,
-        receiver,
-        trial,
-    )
+    from ...module_utils.deploy.upgrade.obstacles import log_checks
+    from ...module_utils.recovery.migration import client_settings, later_events, listing, queries, receiver, trial
 
     return client_settings, later_events, listing, log_checks, queries, receiver, trial
 

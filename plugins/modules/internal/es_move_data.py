@@ -73,10 +73,10 @@ size:
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish, require_yaml
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import move_data
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import planned
+from ...module_utils.host.module import DiscreetModule, finish, require_yaml
+from ...module_utils.recovery import move_data
+from ...module_utils.service.starting import holds
+from ...module_utils.service.units import planned
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "nodes": {"type": "list", "elements": "dict", "required": True},

@@ -102,12 +102,12 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import DistributionError
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import patches, reboots
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import vendor
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import ENGLISH
+from ...module_utils.common.errors import DistributionError
+from ...module_utils.deploy.software import patches, reboots
+from ...module_utils.host import vendor
+from ...module_utils.host.files import atomic
+from ...module_utils.host.module import finish
+from ...module_utils.host.programs import ENGLISH
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "update": {"type": "bool", "default": True},

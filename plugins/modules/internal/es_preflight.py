@@ -314,11 +314,11 @@ def main() -> None:
         python = {"path": sys.executable, "version": platform.python_version(), "is_old": is_old}
         module.exit_json(changed=False, problems=[], notes=[], python=python)
 
-    from ansible_collections.eventstore.cluster.plugins.module_utils.host.payload import compile_once
+    from ...module_utils.host.payload import compile_once
 
     compile_once()
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.preflight import inspect
-    from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
+    from ...module_utils.deploy.checks.preflight import inspect
+    from ...module_utils.host.module import finish
 
     plan, time = module.params["plan"], module.params["controller_time"]
     finish(module, lambda: {"changed": False, **inspect(plan, controller_time=time)})

@@ -162,8 +162,8 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover import logs
+from ...module_utils.host.module import finish
+from ...module_utils.recovery.failover import logs
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "state": {

@@ -53,9 +53,9 @@ transferred:
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import calls
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish, require_yaml
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair import task
+from ...module_utils.host import calls
+from ...module_utils.host.module import finish, require_yaml
+from ...module_utils.recovery.repair import task
 
 CALLED = (task,)  # Ansible sends only the files that a module imports
 

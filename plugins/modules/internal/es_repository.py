@@ -114,16 +114,10 @@ from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
-    contents,
-    host_setup,
-    rclone,
-    rclone_setup,
-    settings,
-)
+from ...module_utils.common.errors import StorageError
+from ...module_utils.host.module import finish
+from ...module_utils.recovery.jobs import results
+from ...module_utils.recovery.repository import contents, host_setup, rclone, rclone_setup, settings
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "cluster": {"type": "str", "required": True},

@@ -149,10 +149,10 @@ previous:
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish, require_yaml
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import node_restore
+from ...module_utils.cluster.gossip import query
+from ...module_utils.host.module import DiscreetModule, finish, require_yaml
+from ...module_utils.recovery.backup import store
+from ...module_utils.recovery.restore.steps import node_restore
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "name": {"type": "str", "required": True},

@@ -176,16 +176,16 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish, require_yaml
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.payload import compile_once
+from ...module_utils.common.errors import EventStoreError
+from ...module_utils.host.module import finish, require_yaml
+from ...module_utils.host.payload import compile_once
 
 
 def read_notes(nodes: list[t.Any]) -> dict[str, t.Any]:
     """Return the results of the scheduled jobs, and the space that set-aside data holds."""
     # Imported here, after compile_once.
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database import old_data
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results
+    from ...module_utils.database import old_data
+    from ...module_utils.recovery.jobs import results
 
     try:
         noted = results.describe_jobs(nodes[0]["options"]["Db"])
@@ -199,13 +199,9 @@ def read_notes(nodes: list[t.Any]) -> dict[str, t.Any]:
 def find_servers(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Find the servers with an address, the unmanaged node, or the cluster of this host's node."""
     # Imported here, after compile_once.
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import attach
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.find_servers import (
-        describe_volume,
-        report_stopped_services,
-        search_servers,
-    )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service import local_cluster
+    from ...module_utils.deploy.checks import attach
+    from ...module_utils.deploy.find_servers import describe_volume, report_stopped_services, search_servers
+    from ...module_utils.service import local_cluster
 
     if params.get("gossip"):
         return local_cluster.run({**params["gossip"], "password": params["gossip_password"]})
@@ -220,18 +216,15 @@ def find_servers(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
 def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Find the servers with an address, or inspect the planned nodes."""
     # Imported here, after compile_once.
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.replica_lag import date_replicas
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.corruption import add_corruption
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.dotnet import get_planned_version
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.preflight import (
-        find_full_disks,
-        inspect_nodes,
-    )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.restarts import find_start_faults
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.reading import read_record
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import follow_configs
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import lost_log
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.planned import find_second_services
+    from ...module_utils.database.replica_lag import date_replicas
+    from ...module_utils.deploy.checks.corruption import add_corruption
+    from ...module_utils.deploy.checks.dotnet import get_planned_version
+    from ...module_utils.deploy.checks.preflight import find_full_disks, inspect_nodes
+    from ...module_utils.deploy.checks.restarts import find_start_faults
+    from ...module_utils.deploy.deployed.reading import read_record
+    from ...module_utils.deploy.deployed.types import follow_configs
+    from ...module_utils.service.running import lost_log
+    from ...module_utils.service.units.planned import find_second_services
 
     nodes = params["nodes"]
     if nodes is None:

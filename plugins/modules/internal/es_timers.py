@@ -112,7 +112,7 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+from ...module_utils.common.errors import (
     ConfigError,
     FormatError,
     Playbook,
@@ -121,31 +121,17 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     ServiceError,
     StorageError,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import MASK
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import access, atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import find_python
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import commands
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import (
-    calendar,
-    mismatches,
-    results,
-    timers,
-    units,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.settings import (
-    KEPT,
-    SCHEDULES,
-    SOURCES,
-    has_single_node,
-    keep_jobs,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import continuous_note
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
-    settings as repository_settings,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from ...module_utils.common.secret import MASK
+from ...module_utils.common.untrusted_input import parse_json
+from ...module_utils.host.files import access, atomic
+from ...module_utils.host.module import DiscreetModule, finish
+from ...module_utils.host.programs import find_python
+from ...module_utils.recovery.backup import commands
+from ...module_utils.recovery.jobs import calendar, mismatches, results, timers, units
+from ...module_utils.recovery.jobs.settings import KEPT, SCHEDULES, SOURCES, has_single_node, keep_jobs
+from ...module_utils.recovery.repository import continuous_note
+from ...module_utils.recovery.repository import settings as repository_settings
+from ...module_utils.service.providers import systemd
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "name": {"type": "str", "required": True},

@@ -81,21 +81,17 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import health
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import old_index
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import DataDirectory
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.chunks import read_chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import new_appends
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import (
-    log_checks,
-    node_checks,
-    survey,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import calls
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import queries
+from ...module_utils.cluster.admin import health
+from ...module_utils.common.errors import FormatError
+from ...module_utils.database import old_index
+from ...module_utils.database.data_directory import DataDirectory
+from ...module_utils.database.log.chunks import read_chunk
+from ...module_utils.deploy.upgrade import new_appends
+from ...module_utils.deploy.upgrade.obstacles import log_checks, node_checks, survey
+from ...module_utils.host import calls
+from ...module_utils.host.files import atomic
+from ...module_utils.host.module import DiscreetModule, finish
+from ...module_utils.recovery.migration import queries
 
 CALLED_FILES = (health, log_checks, new_appends, node_checks, queries, survey)  # Ansible sends only what is imported
 ARGUMENTS: dict[str, dict[str, t.Any]] = {

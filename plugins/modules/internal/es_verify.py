@@ -52,9 +52,9 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.background import lower_priority
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import verify_data
+from ...module_utils.database.integrity.background import lower_priority
+from ...module_utils.host.module import finish
+from ...module_utils.recovery import verify_data
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "step": {"type": "str", "choices": ["scan", "sample", "store", "report", "read"], "required": True},

@@ -6,20 +6,11 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import PLAIN, Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.definitions import (
-    Definition,
-    apply_definitions,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    USER,
-    Arguments,
-    ControllerAction,
-    Result,
-    Spec,
-)
+from ...module_utils.cluster.admin import nodes
+from ...module_utils.cluster.admin.client import PLAIN, Admin
+from ...module_utils.cluster.admin.definitions import Definition, apply_definitions
+from ...module_utils.cluster.gossip import query
+from ..common.action import USER, Arguments, ControllerAction, Result, Spec
 
 NODES: Spec = {**query.PARTS, **USER}
 

@@ -10,11 +10,11 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.names import resolve_hosts
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import HostVars, read_all_hosts
+from ...module_utils.cluster.gossip import query
+from ...module_utils.cluster.gossip.view import Target
+from ...module_utils.common.errors import GossipError
+from ...module_utils.common.http.names import resolve_hosts
+from ..common.remote.logins import HostVars, read_all_hosts
 
 RESOLVE_S = 2.0
 ADVICE = 'Write each endpoint as {address: "HOST:PORT", host: NAME}, with the name that the host has in the inventory'

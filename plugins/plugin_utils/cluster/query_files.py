@@ -11,12 +11,12 @@ import typing as t
 from ansible.errors import AnsibleError
 from ansible.utils.display import Display
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import projection_definitions
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.definitions import ABSENT
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
+from ...module_utils.cluster.admin import projection_definitions
+from ...module_utils.cluster.admin.definitions import ABSENT
+from ...module_utils.common.errors import ConfigError
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, Result
+    from ..common.action import Action, Result
 
 
 def read_projections(

@@ -20,10 +20,10 @@ import yaml
 from ansible.errors import AnsibleError
 from ansible.parsing.splitter import parse_kv
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import list_arguments
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.options import NAMES
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import FORMER_NAMES, PLAYBOOKS
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
+from ...module_utils.common.errors import list_arguments
+from ...module_utils.common.playbooks.options import NAMES
+from ...module_utils.common.playbooks.table import FORMER_NAMES, PLAYBOOKS
+from . import ansible_internals
 
 STRAY = "_raw_params"  # where Ansible puts the words of an -e argument that have no "="
 _PREFIX = "eventstore.cluster."

@@ -6,9 +6,9 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import read_remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.sizes import ON_ALL_MACHINES
+from ...module_utils.common.errors import read_remedy
+from ...module_utils.deploy.plan.lost import list_lost
+from ...module_utils.deploy.plan.sizes import ON_ALL_MACHINES
 
 
 def spare_excluded_hosts(failure: dict[str, t.Any], plan: t.Any, hosts: t.Collection[str]) -> dict[str, t.Any]:

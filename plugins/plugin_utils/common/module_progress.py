@@ -11,12 +11,12 @@ import threading
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.relay import read_progress
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.limits import Job, TimeIsUp
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import HostVars, Login
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.relays import Relay
+from ...module_utils.common import meter
+from ...module_utils.common.http.relay import read_progress
+from ...module_utils.common.untrusted_input import make_printable
+from .remote.limits import Job, TimeIsUp
+from .remote.logins import HostVars, Login
+from .remote.relays import Relay
 
 ANSWER_S = 2.0
 

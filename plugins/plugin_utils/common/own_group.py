@@ -14,8 +14,8 @@ import re
 import shlex
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import VARIABLE
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_line import read_command_line
+from ...module_utils.deploy.plan.group import VARIABLE
+from .command_line import read_command_line
 
 _DEFAULT = "eventstore"
 _COMMAND = re.compile(rf"(?<=`)ansible-playbook eventstore\.cluster\.\w+\b(?![^`]*{VARIABLE}=)")

@@ -11,8 +11,8 @@ import typing as t
 from ansible.errors import AnsibleError
 from ansible.utils.display import Display
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
+from ...module_utils.common.errors import ConfigError
+from .vaulted import decrypt
 
 VARIABLE = "eventstore_admin_password"
 # An option -> the variable from which the playbooks fill it. The plan reads none of them, so it checks none.

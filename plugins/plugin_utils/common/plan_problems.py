@@ -6,11 +6,11 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ProblemFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import SEVERAL_CLUSTERS
+from ...module_utils.common.errors import Problem, ProblemFacts
+from ...module_utils.deploy.plan.group import SEVERAL_CLUSTERS
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
+    from ...module_utils.config.plan_types import Plan
 
 _KEY = "problems"
 # The remedy of the playbooks is a variable that the filter does not read.

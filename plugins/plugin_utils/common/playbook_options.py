@@ -22,23 +22,15 @@ from ansible.module_utils.common.validation import check_type_bool, check_type_f
 from ansible.parsing.splitter import split_args
 from ansible.plugins.lookup import LookupBase
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, Problem, join_list
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks import options, table
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.hosts import parse_hosts
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.options import NAMES, OPTIONS
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import read_duration
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import (
-    parse_exact_time,
-    parse_point,
-    parse_time,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_line import (
-    STRAY,
-    CommandLine,
-    read_command_line,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
+from ...module_utils.common.errors import ConfigError, Problem, join_list
+from ...module_utils.common.playbooks import options, table
+from ...module_utils.common.playbooks.hosts import parse_hosts
+from ...module_utils.common.playbooks.options import NAMES, OPTIONS
+from ...module_utils.common.quantities import read_duration
+from ...module_utils.database.log.points import parse_exact_time, parse_point, parse_time
+from . import ansible_internals
+from .command_line import STRAY, CommandLine, read_command_line
+from .vaulted import decrypt
 
 _UNCHANGED = "Nothing was changed"
 _ALIKE = 0.85  # two wrong letters in a long name, but not backup_node for backup_name

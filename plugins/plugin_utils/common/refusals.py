@@ -15,9 +15,9 @@ from ansible import constants
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.callback import CallbackBase
 
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import name_callback, show
+from . import ansible_internals
+from .remote import notes
+from .terminal import name_callback, show
 
 _ROOT = Path(__file__).resolve().parents[3]
 _SEE_ABOVE = "See the error above."

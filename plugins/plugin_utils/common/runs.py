@@ -8,8 +8,8 @@ import os
 import re
 import socket
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs, programs
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
+from ...module_utils.host import accounts, procfs, programs
+from .remote import notes
 
 _OWNER = re.compile(r"[^@]*@(?P<controller>[^:]+):(?P<pid>\d+)(?::.*)?")
 _PLAYBOOK = re.compile(r"ansible(?:-|[./]cli[./])playbook|m ?ansible (?:.* )?playbook ")  # also with python -m

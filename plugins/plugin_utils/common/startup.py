@@ -17,7 +17,7 @@ import typing as t
 
 from ansible.utils.collection_loader import AnsibleCollectionConfig  # type: ignore[attr-defined]  # it has no __all__
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import payload
+from ...module_utils.host import payload
 
 if t.TYPE_CHECKING:
     from importlib.machinery import ModuleSpec

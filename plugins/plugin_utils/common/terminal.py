@@ -7,7 +7,7 @@ from __future__ import annotations
 from ansible import constants
 from ansible.utils.display import Display
 
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.own_group import add_group_to_text
+from .own_group import add_group_to_text
 
 
 def show(text: str, color: str | None = None) -> None:

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.ansible_internals import is_vaulted
+from .ansible_internals import is_vaulted
 
 
 def decrypt(value: t.Any) -> t.Any:

@@ -19,13 +19,13 @@ from ansible.errors import AnsibleError
 from ansible.release import __version__ as ansible_version
 from ansible.utils.display import Display
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError, Problem, Remedy, Shell
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import answers, foreign, script
+from ...module_utils.common import meter
+from ...module_utils.common.errors import HostError, Problem, Remedy, Shell
+from ...module_utils.common.wait import wait_until
+from ...module_utils.host.windows import answers, foreign, script
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.ansible_internals import Base
+    from .ansible_internals import Base
 
 FILE, DIRECTORY, ABSENT = "FILE", "DIRECTORY", "ABSENT"
 _SHOWN = 2000

@@ -14,7 +14,7 @@ import typing as t
 import zipfile
 from pathlib import Path, PurePosixPath
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
+from ...module_utils.host.files import atomic
 
 MODULE_UTILS = Path(__file__).resolve().parents[2] / "module_utils"
 MANAGER = MODULE_UTILS.parents[1] / "es_manager"

@@ -13,10 +13,10 @@ import typing as t
 from dataclasses import replace
 from datetime import datetime, timedelta, timezone
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import certificate
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.tls import ENDINGS
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import checks, server_rules
+from ...module_utils.common.errors import ConfigError
+from ...module_utils.common.http import certificate
+from ...module_utils.common.http.tls import ENDINGS
+from ...module_utils.config.certificates import checks, server_rules
 
 try:
     from cryptography import x509

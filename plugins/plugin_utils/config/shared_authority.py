@@ -16,17 +16,17 @@ from pathlib import Path
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import checks, sets
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import flatten_name
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import PREFIX, VARIABLES
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import HostVars, read_all_hosts
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.config import certificate_folder, certificates
+from ...module_utils.common import server_traits
+from ...module_utils.common.errors import Playbook, Problem, Remedy
+from ...module_utils.common.http import tls
+from ...module_utils.config.certificates import checks, sets
+from ...module_utils.config.options import flatten_name
+from ...module_utils.deploy.plan.variables import PREFIX, VARIABLES
+from ..common.remote.logins import HostVars, read_all_hosts
+from . import certificate_folder, certificates
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
+    from ...module_utils.config.plan_types import Plan
 
 
 class _Cluster(t.NamedTuple):

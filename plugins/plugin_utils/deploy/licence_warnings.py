@@ -6,15 +6,15 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import licences
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import format_problem_lines
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.passwords import VARIABLE, explain_unresolved
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
+from ...module_utils.cluster.admin import licences
+from ...module_utils.cluster.admin.client import Admin
+from ...module_utils.common.errors import format_problem_lines
+from ..common.passwords import VARIABLE, explain_unresolved
+from ..common.vaulted import decrypt
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action
+    from ...module_utils.cluster.gossip.types import ClusterFacts
+    from ..common.action import Action
 
 
 def warn_of_licences(action: Action, cluster: t.Mapping[str, t.Any], gossip: ClusterFacts) -> list[str]:

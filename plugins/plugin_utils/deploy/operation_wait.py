@@ -10,15 +10,13 @@ import typing as t
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.advice_generated import ADVICE
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import GossipFacts, get_gossip
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import waits
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.down_node_advice import (
-    add_restart_advice,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, Result
+from ...module_utils.cluster.gossip.advice_generated import ADVICE
+from ...module_utils.cluster.gossip.types import GossipFacts, get_gossip
+from ...module_utils.common.errors import Playbook, Remedy
+from ...module_utils.deploy.plan import waits
+from ...module_utils.deploy.plan.lost import list_lost
+from ...module_utils.deploy.reports.down_node_advice import add_restart_advice
+from ..common.action import Action, Result
 
 
 def wait(

@@ -16,20 +16,15 @@ from pathlib import Path
 from ansible.errors import AnsibleError
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import users
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, Problem, read_remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import commands
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import settings as jobs
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings as repository
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import passwords
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
-    Action,
-    Arguments,
-    Result,
-    TaskFailure,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import first_passwords, ignored_variables
+from ...module_utils.cluster.admin import users
+from ...module_utils.common.errors import ConfigError, Problem, read_remedy
+from ...module_utils.recovery.backup import commands
+from ...module_utils.recovery.jobs import settings as jobs
+from ...module_utils.recovery.repository import settings as repository
+from ..common import passwords
+from ..common.action import Action, Arguments, Result, TaskFailure
+from ..common.vaulted import decrypt
+from . import first_passwords, ignored_variables
 
 _CODE = "wrong-value"
 _USERS = "eventstore_users"

@@ -8,32 +8,22 @@ import functools
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import backlogs
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Unauthorized
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    SEE_STATUS,
-    Again,
-    EventStoreError,
-    Remedy,
-    UpgradeError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version, is_release
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import (
-    projection_check,
-    routes,
-    way_back,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.new_appends import Search
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import Note
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.projection_check import Trial, Verdict
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import secondary_indexes
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
+from ...module_utils.cluster.admin import backlogs
+from ...module_utils.cluster.admin.client import Unauthorized
+from ...module_utils.common import server_traits
+from ...module_utils.common.errors import SEE_STATUS, Again, EventStoreError, Remedy, UpgradeError
+from ...module_utils.common.sentences import join_names
+from ...module_utils.common.versions import Version, is_release
+from ...module_utils.deploy.upgrade import projection_check, routes, way_back
+from ...module_utils.deploy.upgrade.new_appends import Search
+from ...module_utils.deploy.upgrade.note import Note
+from ...module_utils.deploy.upgrade.projection_check import Trial, Verdict
+from ...module_utils.service.defining import secondary_indexes
+from ..common.terminal import show
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy.upgrade_nodes import Leader, Nodes
+    from ...module_utils.config.plan_types import Plan
+    from .upgrade_nodes import Leader, Nodes
 
 LEADERSHIPS = 3  # under which the check of the projections is tried
 

@@ -7,22 +7,22 @@ from __future__ import annotations
 import functools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.projections import Projections
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election, replication
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import SEE_STATUS, GossipError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import handover
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import note_switchover
+from ...module_utils.cluster.admin import nodes
+from ...module_utils.cluster.admin.client import Admin
+from ...module_utils.cluster.admin.projections import Projections
+from ...module_utils.cluster.gossip import election, replication
+from ...module_utils.common.errors import SEE_STATUS, GossipError
+from ...module_utils.common.versions import is_release
+from ...module_utils.common.wait import wait_until
+from ...module_utils.service.stopping import handover
+from ..common.terminal import show
+from ..service.switchover import note_switchover
 
 if t.TYPE_CHECKING:
     import ssl
 
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView, ServerView
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import Operator
+    from ...module_utils.cluster.gossip.view import ClusterView, ServerView
+    from ..service.switchover import Operator
 
 
 class Leader(t.NamedTuple):

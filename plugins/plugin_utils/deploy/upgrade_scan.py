@@ -10,49 +10,30 @@ from pathlib import Path
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import MASTERS
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import (
-    assessment,
-    catalog,
-    clients,
-    node_checks,
-    survey,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import (
-    Assessment,
-    Finding,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.log_checks import (
-    LogScan,
-    name_skipped_event,
-    scan_running_log,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.node_checks import (
-    NodeAnswers,
-    Question,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import calls
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.planned import locate_data
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import visit_host
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import windows_clients
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import Operator
+from ...module_utils.cluster.admin.client import Admin
+from ...module_utils.cluster.gossip import query
+from ...module_utils.cluster.gossip.members import MASTERS
+from ...module_utils.cluster.gossip.view import Target
+from ...module_utils.common import server_traits
+from ...module_utils.common.endpoint import Endpoint
+from ...module_utils.common.errors import Playbook
+from ...module_utils.deploy.upgrade.obstacles import assessment, catalog, clients, node_checks, survey
+from ...module_utils.deploy.upgrade.obstacles.assessment import Assessment, Finding
+from ...module_utils.deploy.upgrade.obstacles.log_checks import LogScan, name_skipped_event, scan_running_log
+from ...module_utils.deploy.upgrade.obstacles.node_checks import NodeAnswers, Question
+from ...module_utils.host import calls
+from ...module_utils.host.coordination import ModuleFailed
+from ...module_utils.service.units.planned import locate_data
+from ..common.remote.logins import visit_host
+from ..common.terminal import show
+from ..service.switchover import Operator
+from . import windows_clients
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import (
-        ClusterFacts,
-        MemberFacts,
-    )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import NodePlan, Plan
-    from ansible_collections.eventstore.cluster.plugins.module_utils.host.calls import P, R
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action
+    from ...module_utils.cluster.gossip.types import ClusterFacts, MemberFacts
+    from ...module_utils.config.plan_types import NodePlan, Plan
+    from ...module_utils.host.calls import P, R
+    from ..common.action import Action
 
 MODULE = "eventstore.cluster.es_upgrade"
 CACHE = "~/.cache/eventstore.cluster"

@@ -10,16 +10,16 @@ import typing as t
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import clients
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.clients import Client
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import answers, data_script, script
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import visit_host
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+from ...module_utils.common.endpoint import Endpoint
+from ...module_utils.common.errors import EventStoreError
+from ...module_utils.deploy.upgrade.obstacles import clients
+from ...module_utils.deploy.upgrade.obstacles.clients import Client
+from ...module_utils.host.windows import answers, data_script, script
+from ..common.remote.logins import visit_host
+from ..common.windows_host import WindowsHost
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action
+    from ..common.action import Action
 
 TAIL_BYTES = 1024 * 1024  # of each file. They pass through PowerShell, which is slow
 

@@ -8,26 +8,21 @@ import math
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Playbook,
-    Problem,
-    Remedy,
-    read_problem,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement, join_names
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.tables import align_columns
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, UNIX_EPOCH
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import overview
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.lookup import CONTESTED
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import ListedBackup
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting.drill import describe_estimate
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import health, units
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import STORAGE
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.standing import NEEDED
+from ...module_utils.common.errors import Playbook, Problem, Remedy, read_problem
+from ...module_utils.common.sentences import group_by_statement, join_names
+from ...module_utils.common.space import format_byte_size
+from ...module_utils.common.tables import align_columns
+from ...module_utils.database.backup_manifest import BackupName
+from ...module_utils.database.log.points import SECOND, UNIX_EPOCH
+from ...module_utils.deploy.reports import overview
+from ...module_utils.recovery.backup import catalog
+from ...module_utils.recovery.backup.lookup import CONTESTED
+from ...module_utils.recovery.backup.store import ListedBackup
+from ...module_utils.recovery.exporting.drill import describe_estimate
+from ...module_utils.recovery.jobs import health, units
+from ...module_utils.recovery.repository.log_name import LogName
+from ...module_utils.recovery.repository.settings import STORAGE
+from ...module_utils.recovery.repository.standing import NEEDED
 
 # Machine -> the result of es_backup_info there.
 Found = t.Mapping[str, t.Mapping[str, t.Any]]

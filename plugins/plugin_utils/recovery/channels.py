@@ -25,13 +25,13 @@ from pathlib import Path
 
 from ansible import constants
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import relays
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.limits import measure_patience
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import transfer_agent
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.transfer_agent import MARK, Message, Output
+from ...module_utils.common.errors import ServiceError
+from ...module_utils.host import programs
+from ..common import ansible_internals
+from ..common.remote import relays
+from ..common.remote.limits import measure_patience
+from . import transfer_agent
+from .transfer_agent import MARK, Message, Output
 
 MIB = 1024 * 1024
 # A machine reports each few MiB of its work, so only a full sync of a slow disk is silent for long.

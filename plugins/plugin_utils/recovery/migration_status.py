@@ -8,22 +8,17 @@ import typing as t
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import (
-    STATUS,
-    HostStates,
-    NodeState,
-    get_host_state,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import index_seen_nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import DEFAULT_NAME
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import VARIABLE as GROUP
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import progress, record
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.progress import Side
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import Migration
+from ...module_utils.config.state_types import STATUS, HostStates, NodeState, get_host_state
+from ...module_utils.database.identity import index_seen_nodes
+from ...module_utils.deploy.plan.group import DEFAULT_NAME
+from ...module_utils.deploy.plan.group import VARIABLE as GROUP
+from ...module_utils.recovery.migration import progress, record
+from ...module_utils.recovery.migration.progress import Side
+from ...module_utils.service.starting.holds import Migration
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import GossipFacts
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action
+    from ...module_utils.cluster.gossip.types import GossipFacts
+    from ..common.action import Action
 
 _SOURCE, _NAME = "eventstore_migrate_from", "eventstore_cluster_name"
 

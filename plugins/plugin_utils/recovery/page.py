@@ -11,36 +11,22 @@ import re
 import typing as t
 from datetime import datetime, timedelta, timezone
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.advice_generated import ADVICE
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import ALLOWED_SKEW_S
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import list_behind
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_quorum import QUORUM_UNKNOWN
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import (
-    Watched,
-    describe_switchover,
-    describe_watched,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts, MemberFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ALLOWED_LAG_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits, space
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import (
-    CertificateFacts,
-    ends_now,
-    ends_soon,
-    format_time_left,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import overview
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.overview import (
-    BAD,
-    DOUBTFUL,
-    GOOD,
-    PLAIN,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.turns import list_write_loss_alarms
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import page_parts, verification
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.page_parts import BAR, Banner, View
+from ...module_utils.cluster.gossip.advice_generated import ADVICE
+from ...module_utils.cluster.gossip.members import ALLOWED_SKEW_S
+from ...module_utils.cluster.gossip.report import list_behind
+from ...module_utils.cluster.gossip.rules_quorum import QUORUM_UNKNOWN
+from ...module_utils.cluster.gossip.timeline import Watched, describe_switchover, describe_watched
+from ...module_utils.cluster.gossip.types import ClusterFacts, MemberFacts
+from ...module_utils.cluster.gossip.view import ALLOWED_LAG_BYTES
+from ...module_utils.common import server_traits, space
+from ...module_utils.common.errors import Playbook
+from ...module_utils.common.http.certificate import CertificateFacts, ends_now, ends_soon, format_time_left
+from ...module_utils.config.plan_types import Plan
+from ...module_utils.deploy.reports import overview
+from ...module_utils.deploy.reports.overview import BAD, DOUBTFUL, GOOD, PLAIN
+from ...module_utils.deploy.upgrade.turns import list_write_loss_alarms
+from . import page_parts, verification
+from .page_parts import BAR, Banner, View
 
 Names = t.Mapping[str, str]  # a node's name -> its name in the page: the machine's where that is enough
 Cell = tuple[str, str]  # text and tone

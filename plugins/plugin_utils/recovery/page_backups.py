@@ -9,18 +9,13 @@ import typing as t
 from dataclasses import dataclass
 from datetime import datetime
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, ProblemFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, UNIX_EPOCH
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.overview import (
-    BAD,
-    DOUBTFUL,
-    GOOD,
-    PLAIN,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.spans import Span, format_spans
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import backups, page_parts
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.page_parts import BAR, View
+from ...module_utils.common.errors import Playbook, ProblemFacts
+from ...module_utils.common.sentences import group_by_statement
+from ...module_utils.database.log.points import SECOND, UNIX_EPOCH
+from ...module_utils.deploy.reports.overview import BAD, DOUBTFUL, GOOD, PLAIN
+from ...module_utils.recovery.restore.choice.spans import Span, format_spans
+from . import backups, page_parts
+from .page_parts import BAR, View
 
 _MARK_WIDTH = 8
 _TICKS = 5

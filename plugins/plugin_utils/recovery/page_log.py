@@ -6,17 +6,13 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import messages
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import (
-    SECOND,
-    format_second,
-    read_time,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.page_parts import View, fill_template
+from ...module_utils.common.space import format_byte_size
+from ...module_utils.database.log import messages
+from ...module_utils.database.log.points import SECOND, format_second, read_time
+from .page_parts import View, fill_template
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.summary import Summary, TableFacts
+    from ...module_utils.database.log.summary import Summary, TableFacts
 
 WIDTH, HEIGHT = 1000, 100  # of the drawing's viewBox
 MARK_WIDTH = 5

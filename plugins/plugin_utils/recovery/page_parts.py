@@ -11,20 +11,15 @@ from pathlib import Path
 
 import jinja2
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.advice_generated import ADVICE
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    ProblemFacts,
-    Remedy,
-    group_problem_places,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import REPORT
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.overview import BAD, DOUBTFUL
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_line import read_command_line
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.own_group import add_group_to_text
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
+from ...module_utils.cluster.gossip.advice_generated import ADVICE
+from ...module_utils.common.errors import Again, ProblemFacts, Remedy, group_problem_places
+from ...module_utils.common.playbooks.table import REPORT
+from ...module_utils.deploy.reports.overview import BAD, DOUBTFUL
+from ...module_utils.host.files import atomic
+from ..common.action import TaskFailure
+from ..common.command_line import read_command_line
+from ..common.own_group import add_group_to_text
+from ..common.terminal import show
 
 View = dict[str, t.Any]
 

@@ -7,18 +7,15 @@ from __future__ import annotations
 import typing as t
 from datetime import datetime, timezone
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import end_sentence
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.overview import BAD, DOUBTFUL, GOOD
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import LOSS
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import page_parts
+from ...module_utils.common.errors import end_sentence
+from ...module_utils.deploy.reports.overview import BAD, DOUBTFUL, GOOD
+from ...module_utils.deploy.upgrade.obstacles.assessment import LOSS
+from . import page_parts
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.briefing import Briefing
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import (
-        Assessment,
-        Finding,
-    )
+    from ...module_utils.config.plan_types import Plan
+    from ...module_utils.deploy.upgrade.briefing import Briefing
+    from ...module_utils.deploy.upgrade.obstacles.assessment import Assessment, Finding
 
 
 def render(cluster: str, found: Assessment) -> str:

@@ -7,12 +7,12 @@ from __future__ import annotations
 import typing as t
 from datetime import datetime
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, ProblemFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.verifier import summarize
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.overview import BAD, DOUBTFUL, GOOD
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import page_parts
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.verification import Results
+from ...module_utils.common.errors import Playbook, ProblemFacts
+from ...module_utils.common.sentences import group_by_statement
+from ...module_utils.database.integrity.verifier import summarize
+from ...module_utils.deploy.reports.overview import BAD, DOUBTFUL, GOOD
+from . import page_parts
+from .verification import Results
 
 LISTED_FILES = 100  # of one node; a bad disk can have thousands
 

@@ -9,12 +9,12 @@ import typing as t
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
+from ...module_utils.common.errors import ConfigError
+from ...module_utils.recovery.repository import settings
+from ..common.vaulted import decrypt
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, Result
+    from ..common.action import Action, Result
 
 
 def build_arguments(action: Action, host: str) -> Result:

@@ -9,25 +9,22 @@ import os
 import typing as t
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import UNKNOWN_HISTORY, History
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.messages import format_event
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, read_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, lookup
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import ListedBackup
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import log_ends
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.log_ends import HostLog
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import ASIDE, NODE
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.undo import (
-    advise_restore,
-    build_restore,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import other_logs
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.other_logs import OtherLog
+from ...module_utils.common.errors import Again, Playbook, Remedy
+from ...module_utils.common.sentences import join_names
+from ...module_utils.database import move_aside
+from ...module_utils.database.backup_manifest import BackupName
+from ...module_utils.database.lineage import UNKNOWN_HISTORY, History
+from ...module_utils.database.log.messages import format_event
+from ...module_utils.database.log.points import SECOND, read_time
+from ...module_utils.recovery.backup import catalog, lookup
+from ...module_utils.recovery.backup.store import ListedBackup
+from ...module_utils.recovery.repository.log_name import LogName
+from ...module_utils.recovery.restore.choice import log_ends
+from ...module_utils.recovery.restore.choice.log_ends import HostLog
+from ...module_utils.recovery.restore.choice.sources import ASIDE, NODE
+from ...module_utils.recovery.restore.choice.undo import advise_restore, build_restore
+from ...module_utils.recovery.restore.stored import other_logs
+from ...module_utils.recovery.restore.stored.other_logs import OtherLog
 
 # What the step list_stored or check_stored of es_cut has found in the repository; empty if there is none.
 Stored = t.Mapping[str, t.Any]

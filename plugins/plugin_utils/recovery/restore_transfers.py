@@ -10,35 +10,26 @@ import typing as t
 import zlib
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    EventStoreError,
-    Playbook,
-    Remedy,
-    ServiceError,
-    end_sentence,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.explanations import explain_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, gate
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import INDEX
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import REPOSITORY
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import costs
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.blueprint import Blueprint
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.run import (
-    CONTROLLER,
-    RestoreRun,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_files import CORRUPT
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import transfer
+from ...module_utils.common.errors import EventStoreError, Playbook, Remedy, ServiceError, end_sentence
+from ...module_utils.common.explanations import explain_files
+from ...module_utils.common.space import format_byte_size
+from ...module_utils.database import backup_manifest, gate
+from ...module_utils.database.disk import LOCAL
+from ...module_utils.database.move_aside import INDEX
+from ...module_utils.host.coordination import ModuleFailed
+from ...module_utils.recovery.backup import store
+from ...module_utils.recovery.restore.choice.sources import REPOSITORY
+from ...module_utils.recovery.restore.staging import costs
+from ...module_utils.recovery.restore.staging.blueprint import Blueprint
+from ...module_utils.recovery.restore.steps.run import CONTROLLER, RestoreRun
+from ...module_utils.recovery.restore.stored.stored_files import CORRUPT
+from . import transfer
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import NodePlan
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.pieces import Piece
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.staged_files import Staged
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action
+    from ...module_utils.config.plan_types import NodePlan
+    from ...module_utils.recovery.restore.staging.pieces import Piece
+    from ...module_utils.recovery.restore.staging.staged_files import Staged
+    from ..common.action import Action
 
 Sources = t.Mapping[str, str]  # the packed blueprint of each host that can supply files, the nearest first
 FilesByHost = dict[str, list[str]]

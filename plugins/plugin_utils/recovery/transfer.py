@@ -21,27 +21,23 @@ from pathlib import Path
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    CorruptionError,
-    ServiceError,
-    StorageError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.meter import Meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, disk, move_aside
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, retention, store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import file_checks
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.pieces import NO_CRC, Piece
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals, zipapp
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import Login, choose_python
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import channels, transfer_agent
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.channels import Channel, Interrupted
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.transfer_agent import File, Message, Output
+from ...module_utils.common import explanations
+from ...module_utils.common.errors import CorruptionError, ServiceError, StorageError
+from ...module_utils.common.meter import Meter
+from ...module_utils.common.space import format_byte_size
+from ...module_utils.database import backup_manifest, disk, move_aside
+from ...module_utils.recovery.backup import node_copy, retention, store
+from ...module_utils.recovery.restore.staging import file_checks
+from ...module_utils.recovery.restore.staging.pieces import NO_CRC, Piece
+from ..common import ansible_internals, zipapp
+from ..common.remote.logins import Login, choose_python
+from ..common.terminal import show
+from . import channels, transfer_agent
+from .channels import Channel, Interrupted
+from .transfer_agent import File, Message, Output
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action
+    from ..common.action import Action
 
 # So many attempts in a row may bring nothing, with a pause after each.
 ATTEMPTS, PAUSE_S = 3, 5.0

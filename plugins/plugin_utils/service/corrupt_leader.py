@@ -10,15 +10,13 @@ from ansible.errors import AnsibleError
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.utils.display import Display
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.last_verification import (
-    has_corrupt_log,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import visit_host
+from ...module_utils.cluster.gossip import election
+from ...module_utils.database.integrity.last_verification import has_corrupt_log
+from ...module_utils.service.stopping.peers import ClusterClient
+from ..common.remote.logins import visit_host
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction
+    from ..common.action import HostAction
 
 
 def list_corrupt(action: HostAction, arguments: t.Mapping[str, t.Any], seen: t.Mapping[str, t.Any]) -> list[str]:

@@ -12,16 +12,16 @@ import shlex
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import peer_verdict
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import REHEARSE
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
+from ...module_utils.common.errors import ServiceError
+from ...module_utils.common.wait import wait_until
+from ...module_utils.service.controlling import peer_verdict
+from ...module_utils.service.states import REHEARSE
+from ..common import ansible_internals
+from ..common.remote import notes
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.peer_verdict import Verdict
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Arguments, Result
+    from ...module_utils.service.controlling.peer_verdict import Verdict
+    from ..common.action import Arguments, Result
 
 # How long to wait for a host that has a free fork to begin the task, and for one that has begun to finish a step.
 ARRIVAL_S, STEP_S = 15.0, 120.0

@@ -9,12 +9,12 @@ import threading
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query, view
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.progress import Progress
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import MIGRATE
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
+from ...module_utils.cluster.gossip import query, view
+from ...module_utils.cluster.gossip.progress import Progress
+from ...module_utils.common.errors import EventStoreError
+from ...module_utils.service.starting.holds import MIGRATE
+from ..common.remote import notes
+from ..common.terminal import show
 
 # A restart that takes longer than this shows its progress, and again after each such time.
 PROGRESS_INTERVAL_S = 10.0

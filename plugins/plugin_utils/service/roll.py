@@ -14,14 +14,14 @@ import typing as t
 
 from ansible import constants
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.quorum import quorum
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.stop_lock import name_locks
+from ...module_utils.common.errors import ConfigError, Problem, ServiceError
+from ...module_utils.common.quorum import quorum
+from ...module_utils.host import procfs
+from ..common.remote import notes
+from .stop_lock import name_locks
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.result_types import ServiceResult
+    from ...module_utils.service.result_types import ServiceResult
 
 _NOTE = "failed restarts"
 _OUTSIDE_NOTE = "restarts without a leader"

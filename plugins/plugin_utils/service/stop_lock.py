@@ -16,12 +16,12 @@ from pathlib import Path
 
 from ansible import constants
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.runs import identify_play
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
+from ...module_utils.cluster.gossip import query
+from ...module_utils.common.errors import EventStoreError
+from ...module_utils.common.wait import wait_until
+from ..common.action import HostAction, Result, TaskFailure
+from ..common.runs import identify_play
+from ..common.terminal import show
 
 # By then, whoever has just taken a lock has written its name there.
 _SIGNED_S = 0.5

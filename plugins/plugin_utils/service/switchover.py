@@ -14,29 +14,25 @@ import typing as t
 
 from ansible.module_utils.parsing.convert_bool import boolean
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import backlogs, nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.canary import Pulse
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    EventStoreError,
-    ServiceError,
-    read_problem,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import handover, preparation
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import OPTIONS
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.preparation import HandedOver
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster import endpoint_hosts
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
+from ...module_utils.cluster.admin import backlogs, nodes
+from ...module_utils.cluster.admin.canary import Pulse
+from ...module_utils.cluster.admin.client import Admin
+from ...module_utils.cluster.gossip import query
+from ...module_utils.common.errors import EventStoreError, ServiceError, read_problem
+from ...module_utils.common.untrusted_input import parse_json
+from ...module_utils.service.stopping import handover, preparation
+from ...module_utils.service.stopping.peers import OPTIONS
+from ...module_utils.service.stopping.preparation import HandedOver
+from ..cluster import endpoint_hosts
+from ..common.remote import notes
+from ..common.terminal import show
+from ..common.vaulted import decrypt
 
 if t.TYPE_CHECKING:
     import ssl
 
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watched
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
+    from ...module_utils.cluster.gossip.timeline import Watched
+    from ...module_utils.cluster.gossip.view import Target
 
 WAIT_S = 15.0  # the default of the option wait in cluster
 _SKIPPED = "es_service can make neither a switchover nor the check that no subscription skips events, because {}"

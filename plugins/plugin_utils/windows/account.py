@@ -7,12 +7,12 @@ from __future__ import annotations
 import ntpath
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import DeployedServers, HostState
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import acl, nssm, script, services, urlacl
+from ...module_utils.config.plan_types import MachinePlan
+from ...module_utils.config.state_types import DeployedServers, HostState
+from ...module_utils.host.windows import acl, nssm, script, services, urlacl
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ..common.windows_host import WindowsHost
 
 
 def inspect(host: WindowsHost, machine: MachinePlan, deployed: DeployedServers) -> HostState:

@@ -7,11 +7,11 @@ from __future__ import annotations
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.activity import STEP_BYTES, Usage, Work
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import network, script
+from ...module_utils.host.activity import STEP_BYTES, Usage, Work
+from ...module_utils.host.windows import network, script
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ..common.windows_host import WindowsHost
 
 # A measurement costs a start of PowerShell, and most nodes are up before the first one is due.
 INTERVAL_S = 10.0

@@ -9,28 +9,22 @@ import ntpath
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import is_within, normalize_path
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, gate, move_aside
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import LAST_BACKUP
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import acl, answers, script
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows.data_script import Copy
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import (
-    catalog,
-    keys,
-    node_backup,
-    node_copy,
-    store,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import FILE, WindowsHost
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import transfer
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.disk import WindowsDisk
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.logs import PART_BYTES
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import Mirror, open_mirror
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.work import WindowsExclusive, lock_directory
+from ...module_utils.common.data_files import WRITER
+from ...module_utils.common.errors import EventStoreError, ServiceError
+from ...module_utils.common.paths import is_within, normalize_path
+from ...module_utils.database import backup_manifest, gate, move_aside
+from ...module_utils.database.data_directory import LAST_BACKUP
+from ...module_utils.database.move_aside import DB, INDEX
+from ...module_utils.host.windows import acl, answers, script
+from ...module_utils.host.windows.data_script import Copy
+from ...module_utils.recovery.backup import catalog, keys, node_backup, node_copy, store
+from ...module_utils.recovery.jobs import results
+from ..common.windows_host import FILE, WindowsHost
+from ..recovery import transfer
+from .disk import WindowsDisk
+from .logs import PART_BYTES
+from .mirror import Mirror, open_mirror
+from .work import WindowsExclusive, lock_directory
 
 Params = t.Mapping[str, t.Any]
 

@@ -17,21 +17,13 @@ from pathlib import Path
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    ConfigError,
-    EventStoreError,
-    Problem,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import normalize_path
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import leftovers
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed, sets
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import acl, script
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import (
-    ABSENT,
-    DIRECTORY,
-    WindowsHost,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import Mirror, open_mirror
+from ...module_utils.common.errors import ConfigError, EventStoreError, Problem
+from ...module_utils.common.paths import normalize_path
+from ...module_utils.config import leftovers
+from ...module_utils.config.certificates import installed, sets
+from ...module_utils.host.windows import acl, script
+from ..common.windows_host import ABSENT, DIRECTORY, WindowsHost
+from .mirror import Mirror, open_mirror
 
 # Python's ssl loads a key only from a file. Where the controller has this directory, no key reaches its disks.
 _MEMORY = "/dev/shm"  # noqa: S108 -- the mirror is a private directory in it

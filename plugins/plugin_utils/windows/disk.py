@@ -7,17 +7,17 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import is_known_file
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import File, Keep, Space, Wanted
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows.data_script import Copy
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import LOG, Mirror, open_mirror
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.work import lock_directory
+from ...module_utils.common.data_files import WRITER
+from ...module_utils.database.data_directory import is_known_file
+from ...module_utils.database.disk import File, Keep, Space, Wanted
+from ...module_utils.host.windows.data_script import Copy
+from .mirror import LOG, Mirror, open_mirror
+from .work import lock_directory
 
 if t.TYPE_CHECKING:
     from pathlib import Path
 
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ..common.windows_host import WindowsHost
 
 
 @contextlib.contextmanager

@@ -18,39 +18,16 @@ import typing as t
 
 from ansible.module_utils.urls import open_url
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    DistributionError,
-    EventStoreError,
-    HostError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import explain_bad_path
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import INDEX_MAP, is_database
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import installed
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.archive import (
-    check_checksum,
-    check_url,
-    open_archive,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.installed import MARKER, TEMPORARY
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import (
-    acl,
-    answers,
-    data_script,
-    network,
-    nssm,
-    script,
-    services,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import (
-    ABSENT,
-    DIRECTORY,
-    FILE,
-    WindowsHost,
-    format_command_line,
-    refuse_options,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import programs as single_files
+from ...module_utils.common import server_traits
+from ...module_utils.common.errors import DistributionError, EventStoreError, HostError
+from ...module_utils.common.paths import explain_bad_path
+from ...module_utils.database.data_directory import INDEX_MAP, is_database
+from ...module_utils.deploy.software import installed
+from ...module_utils.deploy.software.archive import check_checksum, check_url, open_archive
+from ...module_utils.deploy.software.installed import MARKER, TEMPORARY
+from ...module_utils.host.windows import acl, answers, data_script, network, nssm, script, services
+from ..common.windows_host import ABSENT, DIRECTORY, FILE, WindowsHost, format_command_line, refuse_options
+from . import programs as single_files
 
 Params = t.Mapping[str, t.Any]
 

@@ -17,30 +17,18 @@ from dataclasses import dataclass, field
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    ConfigError,
-    HostError,
-    WatchdogError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import file_text
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.files.posix import (
-    explain_damaged,
-    report_removal,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import acl, script
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.upgrade import Disk
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import (
-    ABSENT,
-    DIRECTORY,
-    FILE,
-    WindowsHost,
-)
+from ...module_utils.common import server_traits
+from ...module_utils.common.errors import ConfigError, HostError, WatchdogError
+from ...module_utils.config import file_text
+from ...module_utils.config.files.posix import explain_damaged, report_removal
+from ...module_utils.host.windows import acl, script
+from ...module_utils.service.defining.upgrade import Disk
+from ..common.windows_host import ABSENT, DIRECTORY, FILE, WindowsHost
 
 if t.TYPE_CHECKING:
     from pathlib import PurePath
 
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.files.wanted import Desired
+    from ...module_utils.config.files.wanted import Desired
 
 
 @dataclass

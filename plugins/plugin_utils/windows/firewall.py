@@ -6,18 +6,14 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint, is_any, is_ip
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import windows_firewall
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
-    MachinePlan,
-    Plan,
-    list_machine_servers,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import answers, script
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import find_listeners
+from ...module_utils.common.endpoint import Endpoint, is_any, is_ip
+from ...module_utils.common.errors import HostError, Problem
+from ...module_utils.config import windows_firewall
+from ...module_utils.config.plan_types import MachinePlan, Plan, list_machine_servers
+from ...module_utils.host.windows import answers, script
+from ...module_utils.service.states import Outcome
+from ..common.windows_host import WindowsHost
+from .servers import find_listeners
 
 _HAVE_OPENED = (
     "To have them opened, set eventstore_firewall_clients to the addresses or networks of the clients and the "

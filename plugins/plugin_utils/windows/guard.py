@@ -9,22 +9,16 @@ import random
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError, Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import answers, claim, script
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions, permission
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.claim import ROOT_PORTS, Claim
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.lease import LeaseHeld
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.restart_lock import (
-    ByClaim,
-    report_rival,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import (
-    WindowsHost,
-    format_command_line,
-)
+from ...module_utils.common.errors import HostError, Problem, ServiceError
+from ...module_utils.host.windows import answers, claim, script
+from ...module_utils.service.stopping import conditions, permission
+from ...module_utils.service.stopping.claim import ROOT_PORTS, Claim
+from ...module_utils.service.stopping.lease import LeaseHeld
+from ...module_utils.service.stopping.restart_lock import ByClaim, report_rival
+from ..common.windows_host import WindowsHost, format_command_line
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
+    from ...module_utils.service.stopping.peers import ClusterClient
 
 Commands = t.Sequence[t.Sequence[str]]
 

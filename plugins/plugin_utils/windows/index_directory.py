@@ -10,20 +10,11 @@ from __future__ import annotations
 import ntpath
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import (
-    explain_bad_path,
-    is_within,
-    normalize_path,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.index_directory import (
-    SET_INDEX,
-    check_file_names,
-    find_overlap,
-    report,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import answers, script
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+from ...module_utils.common.errors import HostError, Problem
+from ...module_utils.common.paths import explain_bad_path, is_within, normalize_path
+from ...module_utils.database.index_directory import SET_INDEX, check_file_names, find_overlap, report
+from ...module_utils.host.windows import answers, script
+from ..common.windows_host import WindowsHost
 
 _MOST_LINKS = 63  # in one path (docs: Reparse Points)
 

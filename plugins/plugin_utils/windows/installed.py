@@ -8,28 +8,22 @@ import ntpath
 import typing as t
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import command, network
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.catching_up import (
-    wait_until_caught_up,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import manager_cluster
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import servers
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.registration import KeptRegistration
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import (
-    Params,
-    WindowsService,
-    refuse_unsupported,
-)
+from ...module_utils.common.errors import EventStoreError, ServiceError
+from ...module_utils.config.options import VERSIONS
+from ...module_utils.host.windows import command, network
+from ...module_utils.service import states
+from ...module_utils.service.controlling.catching_up import wait_until_caught_up
+from ...module_utils.service.request import ServiceOptions
+from ...module_utils.service.running import manager_cluster
+from ...module_utils.service.starting.conditions import StartReason
+from ...module_utils.service.stopping.conditions import Stop
+from . import servers
+from .registration import KeptRegistration
+from .service import Params, WindowsService, refuse_unsupported
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ...module_utils.service.stopping.permission import Permission
+    from ..common.windows_host import WindowsHost
 
 
 def accepts(host: WindowsHost, params: Params) -> bool:

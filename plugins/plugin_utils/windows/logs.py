@@ -11,17 +11,17 @@ import datetime
 import ntpath
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import document
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import old_logs
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy import support_bundle
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import answers, restarts, script, services
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import read_file_text
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import open_mirror
+from ...module_utils.common.errors import HostError
+from ...module_utils.config import document
+from ...module_utils.database import old_logs
+from ...module_utils.deploy import support_bundle
+from ...module_utils.host.windows import answers, restarts, script, services
+from ..common.windows_host import WindowsHost
+from .files import read_file_text
+from .mirror import open_mirror
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan
+    from ...module_utils.config.plan_types import MachinePlan
 
 # One answer is held several times in the memory of PowerShell, which WinRM limits.
 PART_BYTES = 4 * 2**20

@@ -19,22 +19,12 @@ import tempfile
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    EventStoreError,
-    HostError,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    contents,
-    data_directory,
-    disk,
-    gate,
-    move_aside,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import answers, data_script, script
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows.data_script import Copy, Entry
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import FILE, WindowsHost
+from ...module_utils.common import data_files
+from ...module_utils.common.errors import EventStoreError, HostError, ServiceError
+from ...module_utils.database import contents, data_directory, disk, gate, move_aside
+from ...module_utils.host.windows import answers, data_script, script
+from ...module_utils.host.windows.data_script import Copy, Entry
+from ..common.windows_host import FILE, WindowsHost
 
 # The files of a node's log whose ends are read.
 LOG = ("chunk-??????.??????", "*.chk", data_directory.MARK, f"{data_directory.NOTES}*")

@@ -10,15 +10,11 @@ from __future__ import annotations
 import importlib.util
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    DistributionError,
-    HostError,
-    Problem,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import data_script
+from ...module_utils.common.errors import DistributionError, HostError, Problem
+from ...module_utils.host.windows import data_script
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+    from ..common.windows_host import WindowsHost
 
 Result = dict[str, t.Any]
 Step = t.Callable[[str, Result], Result]

@@ -10,16 +10,12 @@ import typing as t
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan, read_home_version
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.archive import open_archive
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import network, script, services
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import (
-    FILE,
-    WindowsHost,
-    format_command_line,
-)
+from ...module_utils.common import server_traits
+from ...module_utils.common.errors import EventStoreError, Problem
+from ...module_utils.config.plan_types import MachinePlan, read_home_version
+from ...module_utils.deploy.software.archive import open_archive
+from ...module_utils.host.windows import network, script, services
+from ..common.windows_host import FILE, WindowsHost, format_command_line
 
 # The newest of the three files of the Visual C++ runtime that duckdb.dll imports; librdkafka brings the other two.
 RUNTIME = "vcruntime140_1.dll"

@@ -8,12 +8,12 @@ import typing as t
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import DistributionError, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_checksum
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.archive import compute_checksum
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import nssm, script
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+from ...module_utils.common.errors import DistributionError, Problem
+from ...module_utils.common.untrusted_input import parse_checksum
+from ...module_utils.config.plan_types import MachinePlan
+from ...module_utils.deploy.software.archive import compute_checksum
+from ...module_utils.host.windows import nssm, script
+from ..common.windows_host import WindowsHost
 
 
 class Program(t.NamedTuple):

@@ -11,21 +11,14 @@ from __future__ import annotations
 import ntpath
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import explain_bad_path
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import (
-    acl,
-    command,
-    nssm,
-    restarts,
-    script,
-    services,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import keep_installed
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import servers
+from ...module_utils.common.errors import ServiceError
+from ...module_utils.common.paths import explain_bad_path
+from ...module_utils.host.windows import acl, command, nssm, restarts, script, services
+from ...module_utils.service import states
+from ...module_utils.service.providers import keep_installed
+from ...module_utils.service.request import ServiceOptions
+from ..common.windows_host import WindowsHost
+from . import servers
 
 
 class Launch(t.NamedTuple):

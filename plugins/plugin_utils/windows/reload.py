@@ -16,23 +16,18 @@ import ssl
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint, is_any
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    GossipError,
-    Playbook,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import client, tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import parse_pem_blocks
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import explain_bad_path
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import loading
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import servers
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.certificates import open_private_mirror
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import Mirror
+from ...module_utils.common.endpoint import Endpoint, is_any
+from ...module_utils.common.errors import GossipError, Playbook, Remedy, ServiceError
+from ...module_utils.common.http import client, tls
+from ...module_utils.common.http.certificate import parse_pem_blocks
+from ...module_utils.common.paths import explain_bad_path
+from ...module_utils.common.wait import wait_until
+from ...module_utils.config.certificates import loading
+from ...module_utils.service.running import readiness
+from ..common.windows_host import WindowsHost
+from . import servers
+from .certificates import open_private_mirror
+from .mirror import Mirror
 
 PATH = "/admin/reloadconfig"
 SUFFIX = ".loaded"

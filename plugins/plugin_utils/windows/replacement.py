@@ -15,37 +15,26 @@ import re
 import typing as t
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    GossipError,
-    HostError,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import (
-    acl,
-    command,
-    foreign,
-    nssm,
-    script,
-    services,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import upgrade
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.replacement import Run, find_mismatch
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import permission
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import FILE, WindowsHost
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import guard, search, servers
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.admission import refuse_foreign_start
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import write
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import Params, WindowsService
+from ...module_utils.common import server_traits
+from ...module_utils.common.data_files import WRITER
+from ...module_utils.common.errors import GossipError, HostError, ServiceError
+from ...module_utils.common.wait import wait_until
+from ...module_utils.config import addresses
+from ...module_utils.host.windows import acl, command, foreign, nssm, script, services
+from ...module_utils.service import states
+from ...module_utils.service.defining import upgrade
+from ...module_utils.service.defining.replacement import Run, find_mismatch
+from ...module_utils.service.running import readiness
+from ...module_utils.service.stopping import permission
+from ...module_utils.service.stopping.conditions import Stop
+from ..common.windows_host import FILE, WindowsHost
+from . import guard, search, servers
+from .admission import refuse_foreign_start
+from .files import write
+from .service import Params, WindowsService
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
+    from ...module_utils.service.stopping.peers import ClusterClient
 
 
 class ForeignService:

@@ -9,31 +9,22 @@ import ntpath
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import normalize_path
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import document
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import (
-    Settings,
-    Unknown,
-    build_settings,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    history_marker,
-    index_directory,
-    move_aside,
-    ownership,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import MARK, is_known_file
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import node_restore
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import make_place
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.backups import WindowsStore, mount_data
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.disk import WindowsDisk
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import read_file_text
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import LOG, Mirror, open_mirror
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import parse_options
+from ...module_utils.common.errors import ServiceError
+from ...module_utils.common.paths import normalize_path
+from ...module_utils.config import document
+from ...module_utils.config.options import VERSIONS
+from ...module_utils.config.settings import Settings, Unknown, build_settings
+from ...module_utils.database import history_marker, index_directory, move_aside, ownership
+from ...module_utils.database.data_directory import MARK, is_known_file
+from ...module_utils.recovery.restore.steps import node_restore
+from ...module_utils.service.starting import holds
+from ...module_utils.service.starting.place import make_place
+from ..common.windows_host import WindowsHost
+from .backups import WindowsStore, mount_data
+from .disk import WindowsDisk
+from .files import read_file_text
+from .mirror import LOG, Mirror, open_mirror
+from .servers import parse_options
 
 
 def restore_node(host: WindowsHost, params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:

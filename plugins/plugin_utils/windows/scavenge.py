@@ -9,15 +9,15 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import LAST_SCAVENGE
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import scavenge
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import server_scavenge as admin
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import logs
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.backups import mount_data
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import Mirror, open_mirror
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.work import WindowsExclusive
+from ...module_utils.common.errors import FormatError, ServiceError
+from ...module_utils.database.data_directory import LAST_SCAVENGE
+from ...module_utils.recovery import scavenge
+from ...module_utils.recovery import server_scavenge as admin
+from ..common.windows_host import WindowsHost
+from . import logs
+from .backups import mount_data
+from .mirror import Mirror, open_mirror
+from .work import WindowsExclusive
 
 
 def scavenge_node(host: WindowsHost, params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:

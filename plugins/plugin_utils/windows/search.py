@@ -16,22 +16,18 @@ import tempfile
 import typing as t
 from dataclasses import dataclass, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint, is_any
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    EventStoreError,
-    GossipError,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import explain_bad_path
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import split_secrets
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers, watchdog
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import DEFAULT, Effective
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import OptionSet, option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.find_servers import (
+from ...module_utils.common import server_traits
+from ...module_utils.common.data_files import WRITER
+from ...module_utils.common.endpoint import Endpoint, is_any
+from ...module_utils.common.errors import EventStoreError, GossipError, ServiceError
+from ...module_utils.common.http import tls
+from ...module_utils.common.paths import explain_bad_path
+from ...module_utils.common.secret import split_secrets
+from ...module_utils.common.wait import wait_until
+from ...module_utils.config import layers, watchdog
+from ...module_utils.config.effective import DEFAULT, Effective
+from ...module_utils.config.options import OptionSet, option_set
+from ...module_utils.deploy.find_servers import (
     ANSWER_S,
     PATH_OPTIONS,
     collect_addresses,
@@ -42,20 +38,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.find_ser
     select_options,
     select_sections,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.packaged import split_environment
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import (
-    answers,
-    command,
-    foreign,
-    network,
-    nssm,
-    script,
-    services,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import read_file_text
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import find_listeners
+from ...module_utils.deploy.plan.packaged import split_environment
+from ...module_utils.host.windows import answers, command, foreign, network, nssm, script, services
+from ...module_utils.service.running import readiness
+from ..common.windows_host import WindowsHost
+from .files import read_file_text
+from .servers import find_listeners
 
 Facts = dict[str, t.Any]
 

@@ -6,9 +6,9 @@ from __future__ import annotations
 
 import ntpath
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.secondary_indexes import FILE, Listing
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import open_mirror
+from ...module_utils.service.defining.secondary_indexes import FILE, Listing
+from ..common.windows_host import WindowsHost
+from .mirror import open_mirror
 
 
 class WindowsDirectory:

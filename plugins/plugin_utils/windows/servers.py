@@ -10,33 +10,19 @@ import ntpath
 import typing as t
 from dataclasses import dataclass, field, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    ConfigError,
-    EventStoreError,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import DEPLOY
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, document, layers, watchdog
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.renamed_options import (
-    extend_for_file,
-    suggest_option,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import (
-    command,
-    foreign,
-    network,
-    nssm,
-    script,
-    services,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import FILE, WindowsHost
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import decode_text
+from ...module_utils.common import server_traits
+from ...module_utils.common.endpoint import Endpoint
+from ...module_utils.common.errors import ConfigError, EventStoreError, ServiceError
+from ...module_utils.common.sentences import DEPLOY
+from ...module_utils.config import addresses, document, layers, watchdog
+from ...module_utils.config.effective import Effective
+from ...module_utils.config.options import VERSIONS, option_set
+from ...module_utils.config.renamed_options import extend_for_file, suggest_option
+from ...module_utils.host.windows import command, foreign, network, nssm, script, services
+from ...module_utils.service import states
+from ...module_utils.service.running import readiness
+from ..common.windows_host import FILE, WindowsHost
+from .files import decode_text
 
 # How the plan names the files next to a manager's; a wrong guess costs another look and nothing else.
 NEIGHBOURS = ("watchdog.esconfig", "database.yaml")

@@ -16,61 +16,38 @@ import typing as t
 from dataclasses import replace
 from pathlib import PureWindowsPath
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint, is_any
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    ConfigError,
-    GossipError,
-    HostError,
-    Playbook,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.old_index import Rebuild
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.activity import wait_while_working
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import (
-    answers,
-    command,
-    network,
-    script,
-    services,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import order
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import upgrade
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.secondary_indexes import (
-    SecondaryIndexes,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import next_start, readiness
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.joining import NodeExited
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import make_place
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import permission
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import (
-    FILE,
-    WindowsHost,
-    format_command_line,
-    refuse_options,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import guard, servers
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.activity import Activity
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.admission import (
-    WindowsNodeFiles,
-    make_admission,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.disk import open_directory
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import WindowsUpgradeDisk
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.registration import Launch, Registration
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.secondary_indexes import WindowsDirectory
+from ...module_utils.common import server_traits
+from ...module_utils.common.endpoint import Endpoint, is_any
+from ...module_utils.common.errors import ConfigError, GossipError, HostError, Playbook, Remedy, ServiceError
+from ...module_utils.common.versions import is_release
+from ...module_utils.common.wait import wait_until
+from ...module_utils.config import addresses
+from ...module_utils.database.old_index import Rebuild
+from ...module_utils.host.activity import wait_while_working
+from ...module_utils.host.windows import answers, command, network, script, services
+from ...module_utils.service import states
+from ...module_utils.service.controlling import order
+from ...module_utils.service.defining import upgrade
+from ...module_utils.service.defining.secondary_indexes import SecondaryIndexes
+from ...module_utils.service.running import next_start, readiness
+from ...module_utils.service.starting.conditions import StartReason
+from ...module_utils.service.starting.joining import NodeExited
+from ...module_utils.service.starting.place import make_place
+from ...module_utils.service.stopping import permission
+from ...module_utils.service.stopping.conditions import Stop
+from ...module_utils.service.stopping.peers import ClusterClient
+from ..common.windows_host import FILE, WindowsHost, format_command_line, refuse_options
+from . import guard, servers
+from .activity import Activity
+from .admission import WindowsNodeFiles, make_admission
+from .disk import open_directory
+from .files import WindowsUpgradeDisk
+from .registration import Launch, Registration
+from .secondary_indexes import WindowsDirectory
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.admission import Admission
+    from ...module_utils.config.effective import Effective
+    from ...module_utils.service.starting.admission import Admission
 
 Params = t.Mapping[str, t.Any]
 

@@ -7,11 +7,11 @@ from __future__ import annotations
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import DataDirectory
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding, Kind, format_all
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import tail
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import LOG, open_mirror
+from ...module_utils.database.data_directory import DataDirectory
+from ...module_utils.database.findings import Finding, Kind, format_all
+from ...module_utils.database.integrity import tail
+from ..common.windows_host import WindowsHost
+from .mirror import LOG, open_mirror
 
 LIMITS = (
     "on Windows, only chunk headers and footers, gaps between chunks, and empty checkpoints are checked; "

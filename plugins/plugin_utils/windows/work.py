@@ -16,19 +16,19 @@ import typing as t
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import data_script
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import job_lock
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.claim import ROOT_PORTS, Claim
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import FILE, WindowsHost
+from ...module_utils.common.endpoint import Endpoint
+from ...module_utils.common.errors import EventStoreError, ServiceError
+from ...module_utils.host.windows import data_script
+from ...module_utils.service.stopping import job_lock
+from ...module_utils.service.stopping.claim import ROOT_PORTS, Claim
+from ..common.windows_host import FILE, WindowsHost
 
 if t.TYPE_CHECKING:
     from pathlib import Path
 
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.lease import LeaseClient
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import Mirror
+    from ...module_utils.cluster.gossip.view import Target
+    from ...module_utils.service.stopping.lease import LeaseClient
+    from .mirror import Mirror
 
 LOCK = ".es-lock-"
 RENEW_S, STALE_S = 60.0, 900.0

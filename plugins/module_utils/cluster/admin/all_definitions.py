@@ -6,18 +6,14 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import definitions, users
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import (
-    PLAIN,
-    Admin,
-    fetch_versions,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
+from ...common.errors import ConfigError
+from . import definitions, users
+from .client import PLAIN, Admin, fetch_versions
 
 if t.TYPE_CHECKING:
     import ssl
 
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
+    from ..gossip.view import Target
 
 
 def apply_users_and_definitions(

@@ -19,22 +19,9 @@ import collections
 import enum
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.groups import (
-    ALL,
-    POLL_S,
-    Group,
-    Groups,
-    Name,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    EventStoreError,
-    Playbook,
-    Problem,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ...common.errors import Again, EventStoreError, Playbook, Problem, Remedy, ServiceError
+from ...common.wait import wait_until
+from .groups import ALL, POLL_S, Group, Groups, Name
 
 CODE = "subscription-would-skip"
 OVERRIDE = "allow_skipped_events"

@@ -10,21 +10,15 @@ import time
 import typing as t
 import uuid
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import EVENTS, Unauthorized
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    GossipError,
-    Playbook,
-    Problem,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ...common.errors import GossipError, Playbook, Problem, Remedy, ServiceError
+from ...common.untrusted_input import make_printable
+from ...common.wait import wait_until
+from .client import EVENTS, Unauthorized
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.client import Answer
+    from ...common.http.client import Answer
+    from ..gossip.view import Target
+    from .client import Admin
 
 STREAM = "/streams/eventstore.cluster-canary"
 # Without a quorum the answer comes after 2.6 to 3.0 s (measured); to a follower of a frozen leader after 10 s.

@@ -11,38 +11,18 @@ from __future__ import annotations
 import json
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.default_password import (
-    CURRENT,
-    OAUTH,
-    USERS,
-    accepts_default_password,
-    find_external_authentication,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    GossipError,
-    Playbook,
-    Problem,
-    Remedy,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import client
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.sweep import (
-    TIMEOUT,
-    Access,
-    Request,
-    Result,
-    Sweeper,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import (
-    make_printable,
-    parse_json,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ...common import server_traits
+from ...common.errors import GossipError, Playbook, Problem, Remedy
+from ...common.http import client
+from ...common.http.sweep import TIMEOUT, Access, Request, Result, Sweeper
+from ...common.untrusted_input import make_printable, parse_json
+from ...common.wait import wait_until
+from ..gossip.default_password import CURRENT, OAUTH, USERS, accepts_default_password, find_external_authentication
 
 if t.TYPE_CHECKING:
     import ssl
 
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
+    from ..gossip.view import Target
 
 TIMEOUT_S = 5.0
 CHANGE_S = 30.0  # a projection writes a checkpoint before it stops

@@ -14,18 +14,12 @@ import textwrap
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin, Change
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    ConfigError,
-    GossipError,
-    Playbook,
-    Remedy,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ...common.errors import Again, ConfigError, GossipError, Playbook, Remedy
+from ...common.wait import wait_until
+from .client import Admin, Change
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
+    from ..gossip.view import Target
 
 PRESENT, DISABLED, ABSENT = "present", "disabled", "absent"
 # Real nodes give no answer about projections, and 503 about subscriptions, for up to 4 s after an election.

@@ -8,15 +8,9 @@ import time
 import typing as t
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.groups import (
-    ALL,
-    POLL_S,
-    Group,
-    Groups,
-    Name,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ...common.errors import Playbook, Problem, Remedy
+from ...common.wait import wait_until
+from .groups import ALL, POLL_S, Group, Groups, Name
 
 RECONNECT_S = 15.0  # the Python client needed 6 s after an election
 NO_CONSUMER = "subscription-no-consumer"

@@ -12,19 +12,12 @@ import re
 import typing as t
 from urllib.parse import quote
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    EventStoreError,
-    FormatError,
-    GossipError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import (
-    make_printable,
-    parse_json,
-)
+from ...common.errors import EventStoreError, FormatError, GossipError
+from ...common.untrusted_input import make_printable, parse_json
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
+    from ..gossip.view import Target
+    from .client import Admin
 
 ALL = "$all"
 READ_S = 10.0

@@ -7,30 +7,19 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import (
-    group_health,
-    licences,
-    projections,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin, Unauthorized
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.groups import Groups
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import is_healthy_with
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits, space
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    EventStoreError,
-    FormatError,
-    GossipError,
-    Playbook,
-    Problem,
-    Remedy,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
+from ...common import server_traits, space
+from ...common.errors import EventStoreError, FormatError, GossipError, Playbook, Problem, Remedy
+from ...common.untrusted_input import parse_json
+from ..gossip.report import is_healthy_with
+from . import group_health, licences, projections
+from .client import Admin, Unauthorized
+from .groups import Groups
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.sweep import Result
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
+    from ...common.http.sweep import Result
+    from ...config.plan_types import Plan
+    from ..gossip.types import ClusterFacts
+    from ..gossip.view import Target
 
 _Facts = t.TypeVar("_Facts", bound="ClusterFacts")
 

@@ -11,25 +11,16 @@ from __future__ import annotations
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Unauthorized
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    FormatError,
-    GossipError,
-    Playbook,
-    Problem,
-    Remedy,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import (
-    make_printable,
-    parse_json,
-)
+from ...common import server_traits
+from ...common.errors import FormatError, GossipError, Playbook, Problem, Remedy
+from ...common.untrusted_input import make_printable, parse_json
+from ..gossip import query
+from .client import Unauthorized
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
+    from ..gossip.types import ClusterFacts
+    from ..gossip.view import Target
+    from .client import Admin
 
 WARNING_DAYS = 30
 TIMEOUT_S = 2.0  # a node that could not reach the vendor once gave no answer (measured on 26.1.0)

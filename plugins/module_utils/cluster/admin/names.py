@@ -7,7 +7,7 @@ from __future__ import annotations
 import re
 from urllib.parse import quote
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
+from ...common.errors import ConfigError
 
 _ESCAPE = re.compile("%[0-9A-Fa-f]{2}")
 

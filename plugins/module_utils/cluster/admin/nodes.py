@@ -9,23 +9,10 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin, Change
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import (
-    election,
-    query,
-    rules_quorum,
-    view,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    SEE_STATUS,
-    Again,
-    GossipError,
-    Playbook,
-    Problem,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep
+from ...common.errors import SEE_STATUS, Again, GossipError, Playbook, Problem, Remedy, ServiceError
+from ...common.http import sweep
+from ..gossip import election, query, rules_quorum, view
+from .client import Admin, Change
 
 if t.TYPE_CHECKING:
     import ssl

@@ -15,8 +15,8 @@ import typing as t
 import uuid
 from urllib.parse import quote
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Change
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ...common.wait import wait_until
+from .client import Change
 
 # How long a projection may take to reach the first event that it writes.
 FIRST_WRITE_S = 30.0

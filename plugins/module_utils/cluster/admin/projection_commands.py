@@ -7,8 +7,8 @@ from __future__ import annotations
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.projections import Found, Projection
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ...common.wait import wait_until
+from .projections import Found, Projection
 
 ENABLE, DISABLE = "enable", "disable"
 TIMEOUT_S = 120.0

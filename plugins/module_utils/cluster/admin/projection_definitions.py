@@ -13,27 +13,14 @@ import re
 import typing as t
 from urllib.parse import quote, urlencode
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import javascript, outputs, projections
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Change
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.definitions import (
-    ABSENT,
-    AGREE_S,
-    DEPLOY_OPTION,
-    DISABLED,
-    PRESENT,
-    Definition,
-    Leader,
-    State,
-    to_camel_case,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.names import quote_name
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.projection_faults import (
-    OUTPUT_DELETED,
-    find_lasting_fault,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, GossipError, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ...common import server_traits
+from ...common.errors import Again, GossipError, Remedy
+from ...common.wait import wait_until
+from . import javascript, outputs, projections
+from .client import Change
+from .definitions import ABSENT, AGREE_S, DEPLOY_OPTION, DISABLED, PRESENT, Definition, Leader, State, to_camel_case
+from .names import quote_name
+from .projection_faults import OUTPUT_DELETED, find_lasting_fault
 
 SETTINGS: dict[str, dict[str, t.Any]] = {
     "track_emitted_streams": {"type": "bool"},

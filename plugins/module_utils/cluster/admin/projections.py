@@ -13,31 +13,18 @@ import re
 import typing as t
 from urllib.parse import quote
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin, Change
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.projection_faults import (
-    SEE_MANUAL,
-    find_lasting_fault,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import MASTERS
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    SEE_STATUS,
-    FormatError,
-    GossipError,
-    Playbook,
-    Problem,
-    Remedy,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import (
-    make_printable,
-    parse_json,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import parse_release
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ...common import server_traits
+from ...common.errors import SEE_STATUS, FormatError, GossipError, Playbook, Problem, Remedy
+from ...common.sentences import join_names
+from ...common.untrusted_input import make_printable, parse_json
+from ...common.versions import parse_release
+from ...common.wait import wait_until
+from ..gossip.members import MASTERS
+from .client import Admin, Change
+from .projection_faults import SEE_MANUAL, find_lasting_fault
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
+    from ..gossip.view import Target
 
 PATH = "/projections/any"
 ANSWER_S = 3.0

@@ -15,22 +15,16 @@ import re
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin, Unauthorized
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.group_health import CLEAR_REPLAY
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.groups import POLL_S, Group, Groups, Name
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    EventStoreError,
-    GossipError,
-    Problem,
-    Remedy,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ...common import server_traits
+from ...common.errors import Again, EventStoreError, GossipError, Problem, Remedy
+from ...common.untrusted_input import make_printable
+from ...common.wait import wait_until
+from .client import Admin, Unauthorized
+from .group_health import CLEAR_REPLAY
+from .groups import POLL_S, Group, Groups, Name
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView, Target
+    from ..gossip.view import ClusterView, Target
 
 BATCH = 50
 PATIENCE_S = 30.0  # without progress, in addition to the group's message timeout

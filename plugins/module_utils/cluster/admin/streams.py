@@ -11,19 +11,12 @@ from __future__ import annotations
 import typing as t
 import uuid
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Change
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.definitions import (
-    ABSENT,
-    PRESENT,
-    Definition,
-    Leader,
-    State,
-    to_camel_case,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.names import quote_name
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
+from ...common import server_traits
+from ...common.errors import FormatError
+from ...common.untrusted_input import parse_json
+from .client import Change
+from .definitions import ABSENT, PRESENT, Definition, Leader, State, to_camel_case
+from .names import quote_name
 
 SETTINGS_STREAM = "/streams/$settings"
 POLICY_STREAM = "/streams/$authorization-policy-settings"

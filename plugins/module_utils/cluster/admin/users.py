@@ -12,23 +12,17 @@ import re
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import TIMEOUT_S, Admin, Change
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.names import quote_name
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import default_password
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    SEE_STATUS,
-    ConfigError,
-    GossipError,
-    Playbook,
-    Remedy,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ...common import server_traits
+from ...common.errors import SEE_STATUS, ConfigError, GossipError, Playbook, Remedy
+from ...common.wait import wait_until
+from ..gossip import default_password
+from .client import TIMEOUT_S, Admin, Change
+from .names import quote_name
 
 if t.TYPE_CHECKING:
     import ssl
 
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
+    from ..gossip.view import Target
 
 PRESENT, DISABLED, ABSENT = "present", "disabled", "absent"
 ADMINS = "$admins"

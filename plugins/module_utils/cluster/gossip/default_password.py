@@ -6,19 +6,14 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    FormatError,
-    Playbook,
-    Problem,
-    Remedy,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.sweep import Access, Request, Sweeper
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
+from ...common.errors import FormatError, Playbook, Problem, Remedy
+from ...common.http.sweep import Access, Request, Sweeper
+from ...common.untrusted_input import parse_json
 
 if t.TYPE_CHECKING:
     import ssl
 
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
+    from .view import Target
 
 CODE = "default-password"
 USERS = ("admin", "ops")

@@ -11,9 +11,9 @@ import ipaddress
 import typing as t
 from concurrent.futures import ThreadPoolExecutor
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint, is_ip, rank_address
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, GossipError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import names
+from ...common.endpoint import Endpoint, is_ip, rank_address
+from ...common.errors import FormatError, GossipError
+from ...common.http import names
 
 if t.TYPE_CHECKING:
     import dns.resolver

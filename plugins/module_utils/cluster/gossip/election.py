@@ -9,11 +9,11 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import COPYING
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ...common.wait import wait_until
+from .members import COPYING
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
+    from .view import ClusterView
 
 # A killed leader had a successor after 0.3 to 7.4 s, a frozen one after up to 14.9 s (measured on 3.4.0 to 26.1.0).
 LONGEST_S = 15.0

@@ -9,20 +9,9 @@ import typing as t
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import (
-    DATABASE,
-    MANAGER,
-    ClusterView,
-    Target,
-    View,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import (
-    Endpoint,
-    is_any,
-    is_ip,
-    rank_address,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import names
+from ...common.endpoint import Endpoint, is_any, is_ip, rank_address
+from ...common.http import names
+from .view import DATABASE, MANAGER, ClusterView, Target, View
 
 
 def expand_names(targets: t.Sequence[Target], timeout_s: float) -> list[Target]:

@@ -8,28 +8,17 @@ import time
 import typing as t
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import (
-    default_password,
-    election,
-    expansion,
-    query,
-    replica_lag,
-    replication,
-    view,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.findings import CONFIRM_AFTER_S, Doubts
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.progress import Advance
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import report
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_quorum import (
-    NO_QUORUM,
-    QUORUM_UNKNOWN,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_reachability import SILENT_CODES
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watch, describe_watched
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts, GossipFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError, format_problem_lines
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep, tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import Waited, wait_until
+from ...common.errors import GossipError, format_problem_lines
+from ...common.http import sweep, tls
+from ...common.wait import Waited, wait_until
+from . import default_password, election, expansion, query, replica_lag, replication, view
+from .findings import CONFIRM_AFTER_S, Doubts
+from .progress import Advance
+from .report import report
+from .rules_quorum import NO_QUORUM, QUORUM_UNKNOWN
+from .rules_reachability import SILENT_CODES
+from .timeline import Watch, describe_watched
+from .types import ClusterFacts, GossipFacts
 
 ARGUMENT_SPEC: dict[str, dict[str, t.Any]] = {
     **query.PARTS,

@@ -10,13 +10,13 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
+from ...common.errors import Problem
+from ...common.sentences import join_names
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import Member
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ServerView, View
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
+    from ...common.endpoint import Endpoint
+    from .members import Member
+    from .view import ServerView, View
 
 
 class Doubt(t.NamedTuple):

@@ -11,16 +11,12 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import facts, members, query, view
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.discovery import resolve
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import (
-    GossipFacts,
-    MemberFacts,
-    ServerFacts,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint, is_any, rank_address
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, GossipError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep, tls
+from ...common.endpoint import Endpoint, is_any, rank_address
+from ...common.errors import FormatError, GossipError
+from ...common.http import sweep, tls
+from . import facts, members, query, view
+from .discovery import resolve
+from .types import GossipFacts, MemberFacts, ServerFacts
 
 UNREACHABLE = "unreachable"
 _ADDRESS = "Set the external HTTP address of a running manager or database node"

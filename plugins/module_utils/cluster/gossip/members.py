@@ -14,9 +14,9 @@ import typing as t
 from dataclasses import dataclass
 from datetime import datetime, timezone
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, GossipError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
+from ...common.endpoint import Endpoint
+from ...common.errors import FormatError, GossipError
+from ...common.untrusted_input import parse_json
 
 EMPTY_ID = "00000000-0000-0000-0000-000000000000"
 

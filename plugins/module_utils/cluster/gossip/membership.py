@@ -11,13 +11,9 @@ import re
 import typing as t
 from datetime import datetime, timezone
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import (
-    STATES,
-    ClusterInfo,
-    Member,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint, is_ip
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
+from ...common.endpoint import Endpoint, is_ip
+from ...common.errors import GossipError
+from .members import STATES, ClusterInfo, Member
 
 DEAD_MEMBER_REMOVAL_S = 30 * 60
 # More than any cluster has; what a stranger posts must not fill the memory.

@@ -7,19 +7,13 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import (
-    JOINING,
-    MASTERS,
-    REPLICA,
-    SLAVES,
-    STOPPING,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ALLOWED_LAG_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
+from ...common.space import format_byte_size
+from .members import JOINING, MASTERS, REPLICA, SLAVES, STOPPING
+from .view import ALLOWED_LAG_BYTES
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView, ServerView
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
+    from ...common.endpoint import Endpoint
+    from .view import ClusterView, ServerView
 
 # A node that finds a leader with another log exits, truncates its own, exits again, and joins at the third start.
 _STARTS = 3

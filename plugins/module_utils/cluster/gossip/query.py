@@ -7,10 +7,10 @@ from __future__ import annotations
 import ssl
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import view
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint, is_ip, is_name
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep, tls
+from ...common.endpoint import Endpoint, is_ip, is_name
+from ...common.errors import GossipError
+from ...common.http import sweep, tls
+from . import view
 
 
 def _build_server_options(ca: str, *, required: bool) -> dict[str, dict[str, t.Any]]:

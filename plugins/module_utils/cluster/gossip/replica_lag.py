@@ -11,15 +11,12 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import REPLICA
+from .members import REPLICA
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import Member
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import (
-        MemberFacts,
-        StandbyFacts,
-    )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView, ServerView
+    from .members import Member
+    from .types import MemberFacts, StandbyFacts
+    from .view import ClusterView, ServerView
 
 WAIT_S = 2.0  # for a replica to get what the leader had at the first sweep
 ALLOWED_LOSS_S = 60.0  # as in the alert EventStoreStandbyBehind

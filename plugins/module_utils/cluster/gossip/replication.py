@@ -12,13 +12,13 @@ import enum
 import typing as t
 from dataclasses import dataclass
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import REPLICA, SLAVES
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.membership import find_latest_leader
+from .members import REPLICA, SLAVES
+from .membership import find_latest_leader
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import Member
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
+    from ...common.endpoint import Endpoint
+    from .members import Member
+    from .view import ClusterView
 
 STANDSTILL_S = 4.0  # twice the greatest age of an entry
 # A log that moves has this long to get what the leader had, so that a burst of writes is no problem.

@@ -6,32 +6,15 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import (
-    rules_membership,
-    rules_quorum,
-    rules_reachability,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.advice_generated import UNHEALTHY
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.findings import Doubts, Findings
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.replica_lag import (
-    Meter,
-    summarise_replicas,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.replication import Replication
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import (
-    ClusterFacts,
-    MasterFacts,
-    MemberFacts,
-    ServerFacts,
-    ViewFacts,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import (
-    ClusterView,
-    ServerView,
-    View,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import read
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
+from ...common.http.certificate import read
+from ...common.sentences import group_by_statement
+from . import rules_membership, rules_quorum, rules_reachability
+from .advice_generated import UNHEALTHY
+from .findings import Doubts, Findings
+from .replica_lag import Meter, summarise_replicas
+from .replication import Replication
+from .types import ClusterFacts, MasterFacts, MemberFacts, ServerFacts, ViewFacts
+from .view import ClusterView, ServerView, View
 
 UNREACHABLE = "Unreachable"
 _BEHIND = ("leader-stuck", "lagging", "replica-lagging")

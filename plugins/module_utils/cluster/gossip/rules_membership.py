@@ -6,24 +6,16 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import members
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.findings import (
-    Findings,
-    describe_liveness,
-    join_titles,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import MANAGER
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import describe_presented
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
+from ...common.errors import Playbook, Problem, Remedy
+from ...common.http.certificate import describe_presented
+from ...common.sentences import join_names
+from . import members
+from .findings import Findings, describe_liveness, join_titles
+from .view import MANAGER
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import (
-        ClusterView,
-        ServerView,
-        View,
-    )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
+    from ...common.endpoint import Endpoint
+    from .view import ClusterView, ServerView, View
 
 
 class _DeadManager(t.NamedTuple):

@@ -7,28 +7,19 @@ from __future__ import annotations
 import itertools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import members
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.findings import (
-    ASK_AGAIN,
-    Doubt,
-    Findings,
-    join_titles,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import collect_live_states
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep, tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.quorum import allows_split_brain
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import (
-    MAX_NAMES,
-    group_by_statement,
-    join_names,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import parse_release
+from ...common.errors import Playbook, Problem, Remedy
+from ...common.http import sweep, tls
+from ...common.quorum import allows_split_brain
+from ...common.sentences import MAX_NAMES, group_by_statement, join_names
+from ...common.versions import parse_release
+from . import members
+from .findings import ASK_AGAIN, Doubt, Findings, join_titles
+from .view import collect_live_states
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.replication import Replication
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView, ServerView
+    from .replication import Replication
+    from .types import ClusterFacts
+    from .view import ClusterView, ServerView
 
 NO_QUORUM, QUORUM_UNKNOWN = "no-quorum", "quorum-unknown"
 _NOT_KNOWN = "whether the cluster has quorum is not known"

@@ -6,38 +6,18 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import members
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.findings import (
-    ASK_AGAIN,
-    Doubt,
-    Findings,
-    describe_liveness,
-    join_titles,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import (
-    MANAGER,
-    NOT_GOSSIP,
-    lets_gossip_hang,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import is_any
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep, tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import (
-    describe_presented,
-    ends_now,
-    ends_soon,
-    format_time_left,
-    read,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement, join_names
+from ...common.endpoint import is_any
+from ...common.errors import Problem
+from ...common.http import sweep, tls
+from ...common.http.certificate import describe_presented, ends_now, ends_soon, format_time_left, read
+from ...common.sentences import group_by_statement, join_names
+from . import members
+from .findings import ASK_AGAIN, Doubt, Findings, describe_liveness, join_titles
+from .view import MANAGER, NOT_GOSSIP, lets_gossip_hang
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import (
-        ClusterView,
-        ServerView,
-        View,
-    )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
+    from ...common.endpoint import Endpoint
+    from .view import ClusterView, ServerView, View
 
 
 def check_own_cluster(cluster: ClusterView) -> Findings:

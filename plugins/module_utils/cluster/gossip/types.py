@@ -6,11 +6,11 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watched
+from .timeline import Watched
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ProblemFacts
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import CertificateFacts
+    from ...common.errors import ProblemFacts
+    from ...common.http.certificate import CertificateFacts
 
 
 class MasterFacts(t.TypedDict):

@@ -13,17 +13,17 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import members
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import ClusterInfo, Member
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint, is_ip
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.quorum import quorum
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.server_traits import can_replicate
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
+from ...common.endpoint import Endpoint, is_ip
+from ...common.errors import GossipError
+from ...common.http import sweep
+from ...common.quorum import quorum
+from ...common.server_traits import can_replicate
+from ...common.untrusted_input import make_printable
+from . import members
+from .members import ClusterInfo, Member
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.sweep import Result
+    from ...common.http.sweep import Result
 
 DATABASE, MANAGER = "database", "manager"
 NOT_GOSSIP = "not_gossip"  # next to the client's kinds of failure

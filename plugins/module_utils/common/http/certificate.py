@@ -16,9 +16,9 @@ import re
 import typing as t
 from datetime import datetime, timezone
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
+from ..errors import FormatError
+from ..untrusted_input import make_printable
+from . import tls
 
 # From 30 days on the servers warn, in their log alone; see CertificateExpiryMonitor of 20.10 to 26.1.
 ENDS_SOON_S = 30 * 24 * 3600

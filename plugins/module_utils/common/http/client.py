@@ -14,9 +14,9 @@ import time
 import typing as t
 from concurrent.futures import ThreadPoolExecutor
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
+from ..endpoint import Endpoint
+from ..errors import GossipError
+from ..untrusted_input import make_printable
 
 MAX_BODY_BYTES = 4 * 1024 * 1024
 # What comes out where there is no such answer.

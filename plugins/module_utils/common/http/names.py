@@ -11,7 +11,7 @@ import time
 import typing as t
 from concurrent.futures import ThreadPoolExecutor
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import is_ip
+from ..endpoint import is_ip
 
 MAX_THREADS = 64
 

@@ -20,9 +20,9 @@ import time
 import typing as t
 from concurrent.futures import ThreadPoolExecutor
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import client, names, sweep, tls
+from ..endpoint import Endpoint
+from ..errors import GossipError
+from . import client, names, sweep, tls
 
 Message = dict[str, t.Any]
 

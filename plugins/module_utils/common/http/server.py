@@ -24,9 +24,9 @@ import typing as t
 import urllib.parse
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_number
+from ..endpoint import Endpoint
+from ..errors import FormatError
+from ..untrusted_input import parse_number
 
 log = logging.getLogger(__name__)
 

@@ -16,16 +16,10 @@ import time
 import typing as t
 from concurrent.futures import ThreadPoolExecutor
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import client, names, tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.client import (
-    NO_ANSWER,
-    Answer,
-    Connection,
-    Deadline,
-    TooLong,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
+from ..endpoint import Endpoint
+from ..untrusted_input import make_printable
+from . import client, names, tls
+from .client import NO_ANSWER, Answer, Connection, Deadline, TooLong
 
 # The kinds of failure.
 REFUSED, UNREACHABLE, TIMEOUT, CLOSED = "refused", "unreachable", "timeout", "closed"

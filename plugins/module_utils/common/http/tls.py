@@ -15,7 +15,7 @@ import re
 import ssl
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
+from ..errors import GossipError
 
 # The files of a folder of CAs that the servers read, too; other names they pass over.
 ENDINGS = (".crt", ".cert", ".cer", ".pem", ".der")

@@ -13,18 +13,15 @@ import re
 import typing as t
 from dataclasses import dataclass, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import is_ip
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import (
-    ends_soon,
-    format_time_left,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates.sets import is_accepted
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ...common import server_traits
+from ...common.endpoint import is_ip
+from ...common.errors import Playbook, Problem, Remedy
+from ...common.http.certificate import ends_soon, format_time_left
+from ..options import option_set
+from .sets import is_accepted
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import Certificate
+    from ...common.http.certificate import Certificate
 
 REFUSED, DENIED = "certificate-refused", "certificate-denied"
 ADVICE = ENDS_SOON, USAGES, NAME, UNUSED, CLIENTS, OTHER_AUTHORITY, SHARED_AUTHORITY = (

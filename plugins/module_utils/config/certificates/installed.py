@@ -17,16 +17,11 @@ import tempfile
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import loading, pkcs12
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates.sets import (
-    BUNDLE,
-    FOLDER,
-    KEY,
-    read_leaf_name,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.links import refuse_planted_links
+from ...common.errors import ConfigError, EventStoreError
+from ...host.files import atomic
+from ...host.files.links import refuse_planted_links
+from . import loading, pkcs12
+from .sets import BUNDLE, FOLDER, KEY, read_leaf_name
 
 _PRIVATE_KEY = re.compile(r"-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:PRIVATE KEY-----|\Z)", re.DOTALL)
 _KEY_SUFFIXES = (".key", ".pfx", ".p12")

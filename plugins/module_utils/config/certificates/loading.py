@@ -12,18 +12,11 @@ import contextlib
 import os
 import ssl
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    ConfigError,
-    EventStoreError,
-    GossipError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import (
-    Certificate,
-    parse_pem_blocks,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import pkcs12
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import memory_file
+from ...common.errors import ConfigError, EventStoreError, GossipError
+from ...common.http import tls
+from ...common.http.certificate import Certificate, parse_pem_blocks
+from ...host import memory_file
+from . import pkcs12
 
 MAX_BYTES = 64 * 1024
 _WRONG_PURPOSE = 26  # X509_V_ERR_INVALID_PURPOSE, at which no server looks when it starts

@@ -14,8 +14,8 @@ import ssl
 import subprocess
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import memory_file, programs
+from ...common.errors import ConfigError
+from ...host import memory_file, programs
 
 # A certificate or a key, with the attributes that openssl prints before it.
 _BAG = re.compile(r"(?s)(.*?)(-----BEGIN .*?-----END [A-Z ]+-----\n)")

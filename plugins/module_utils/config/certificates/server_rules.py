@@ -12,15 +12,12 @@ import contextlib
 import ssl
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import (
-    Certificate,
-    parse_pem_blocks,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import file_text
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import checks, loading, sets
+from ...common import server_traits
+from ...common.errors import EventStoreError
+from ...common.http import tls
+from ...common.http.certificate import Certificate, parse_pem_blocks
+from .. import file_text
+from . import checks, loading, sets
 
 _PKCS1 = "-----BEGIN RSA PRIVATE KEY-----"
 _PKCS8 = ("-----BEGIN PRIVATE KEY-----", "-----BEGIN ENCRYPTED PRIVATE KEY-----")  # both came with 23.6

@@ -10,10 +10,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import (
-    Certificate,
-    parse_pem_blocks,
-)
+from ...common.http.certificate import Certificate, parse_pem_blocks
 
 ALL, AUTHORITIES, CERTIFICATE = PARTS = ("all", "authorities", "certificate")
 FOLDER, BUNDLE, KEY = "ca", "node.crt", "node.key"  # below the directory of a machine

@@ -13,10 +13,10 @@ import tempfile
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep, tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import parse_pem_blocks
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import sets
+from ...common.endpoint import Endpoint
+from ...common.http import sweep, tls
+from ...common.http.certificate import parse_pem_blocks
+from . import sets
 
 # Open to a node, and closed to a client without a user, regardless of the options of the server.
 PATH = "/info/options"

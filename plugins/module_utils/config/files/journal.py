@@ -8,9 +8,9 @@ import json
 import os
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
+from ...common.errors import FormatError
+from ...common.untrusted_input import parse_json
+from ...host.files import atomic
 
 NAME = ".es_config-unfinished"
 MAX_BYTES = 1024 * 1024

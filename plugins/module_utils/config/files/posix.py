@@ -11,17 +11,17 @@ import stat
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import file_text
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.files import journal
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.links import refuse_planted_links
+from ...common.data_files import WRITER
+from ...common.errors import ConfigError, EventStoreError
+from ...host.files import atomic
+from ...host.files.links import refuse_planted_links
+from .. import file_text
+from . import journal
 
 if t.TYPE_CHECKING:
     from ansible.module_utils.basic import AnsibleModule
 
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.files.wanted import Desired
+    from .wanted import Desired
 
 _ROOT = ("root", "0")
 

@@ -7,8 +7,8 @@ from __future__ import annotations
 import functools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.files import posix, wanted
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import KINDS
+from ..options import KINDS
+from . import posix, wanted
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "path": {"type": "path"},

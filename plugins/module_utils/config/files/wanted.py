@@ -9,29 +9,13 @@ import functools
 import typing as t
 from dataclasses import dataclass, field, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import secret
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.server_traits import traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import (
-    checks,
-    commands,
-    document,
-    layers,
-    seeds,
-    values,
-    watchdog,
-    writing,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective, Refused, Setting
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import (
-    OptionSet,
-    Value,
-    flatten_name,
-    option_set,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicious_values import (
-    describe_suspicious_values,
-)
+from ...common import secret
+from ...common.errors import ConfigError
+from ...common.server_traits import traits
+from .. import checks, commands, document, layers, seeds, values, watchdog, writing
+from ..effective import Effective, Refused, Setting
+from ..options import OptionSet, Value, flatten_name, option_set
+from ..suspicious_values import describe_suspicious_values
 
 Params = t.Mapping[str, t.Any]
 

@@ -18,10 +18,10 @@ import typing as t
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.links import open_file
+from ...common import meter
+from ...common.errors import ConfigError
+from ...host import programs
+from ...host.files.links import open_file
 
 MIB = 1024 * 1024
 BLOCK_BYTES = 4 * MIB

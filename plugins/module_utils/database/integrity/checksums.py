@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import hashlib
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import MD5_BYTES
+from ..chunk_files import MD5_BYTES
 
 
 class Md5Check:

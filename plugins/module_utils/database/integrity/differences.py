@@ -13,21 +13,13 @@ import itertools
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import UNKNOWN, Chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Evidence, Finding, Kind
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.log_samples import (
-    LAYOUT,
-    find_comparable_end,
-    name_sample,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.structure import (
-    IndexFile,
-    Survey,
-    must_be_equal,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import Lineage
+from ...common.sentences import join_names
+from ...common.space import format_byte_size
+from ..chunk_files import UNKNOWN, Chunk
+from ..findings import Evidence, Finding, Kind
+from ..lineage import Lineage
+from .log_samples import LAYOUT, find_comparable_end, name_sample
+from .structure import IndexFile, Survey, must_be_equal
 
 _LISTED_CHUNKS = 3
 

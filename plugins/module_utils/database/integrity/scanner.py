@@ -7,28 +7,14 @@ from __future__ import annotations
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import checkpoints
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import UNKNOWN, Chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import (
-    Finding,
-    Kind,
-    classify_error,
-    suppress_faults,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import HEADER_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import background
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.structure import (
-    BLOOM,
-    IndexFile,
-    Survey,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.verifying_read import (
-    Checksums,
-    Read,
-    ServerChecksum,
-    read_blocks,
-)
+from ...common import meter
+from .. import checkpoints
+from ..chunk_files import UNKNOWN, Chunk
+from ..findings import Finding, Kind, classify_error, suppress_faults
+from ..identity import HEADER_BYTES
+from . import background
+from .structure import BLOOM, IndexFile, Survey
+from .verifying_read import Checksums, Read, ServerChecksum, read_blocks
 
 _FILTER_HEADER_BYTES = 64
 _EMPTY_TABLE_BYTES = 272  # header, footer and MD5

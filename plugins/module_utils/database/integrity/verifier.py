@@ -11,27 +11,15 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    checkpoints,
-    chunk_files,
-    data_directory,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import UNKNOWN, Chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import DataDirectory
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import (
-    background,
-    last_verification,
-    scanner,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.structure import (
-    IndexFile,
-    Survey,
-    survey,
-)
+from ...common import meter
+from ...common.errors import ServiceError
+from ...common.space import format_byte_size
+from .. import checkpoints, chunk_files, data_directory
+from ..chunk_files import UNKNOWN, Chunk
+from ..data_directory import DataDirectory
+from ..findings import Finding
+from . import background, last_verification, scanner
+from .structure import IndexFile, Survey, survey
 
 RECENT_S = 7 * 86400  # how long a verified file is trusted, by a scavenge and by a resumed run
 SAVE_S = 30.0

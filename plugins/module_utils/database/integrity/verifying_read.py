@@ -16,13 +16,10 @@ import zlib
 from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import INDEX_MAP
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.checksums import (
-    Md5Check,
-    is_valid_map,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.links import open_file
+from ...common import meter
+from ...host.files.links import open_file
+from ..data_directory import INDEX_MAP
+from .checksums import Md5Check, is_valid_map
 
 BLOCK_BYTES = 256 * 1024  # stays in the processor's cache between its reading, its checksum and its writing
 PENDING_BLOCKS = 32  # enough to keep the MD5 thread busy while a copy waits for the disk

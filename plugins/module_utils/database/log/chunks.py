@@ -11,26 +11,14 @@ import sys
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.releases import SERIES
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import (
-    FOOTER_BYTES,
-    NEWEST_VERSION,
-    OLDEST_VERSION,
-    Chunk,
-    parse_footer,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Kind, refuse_log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import HEADER_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import (
-    FRAME_BYTES,
-    POSITION_AT,
-    Record,
-    parse_record,
-    read_length,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.links import open_file
+from ...common.errors import FormatError
+from ...common.releases import SERIES
+from ...host.files.links import open_file
+from .. import chunk_files
+from ..chunk_files import FOOTER_BYTES, NEWEST_VERSION, OLDEST_VERSION, Chunk, parse_footer
+from ..findings import Kind, refuse_log
+from ..identity import HEADER_BYTES
+from .records import FRAME_BYTES, POSITION_AT, Record, parse_record, read_length
 
 FIRST_BLOCK_BYTES, BLOCK_BYTES = 4096, 256 * 1024  # many walks want one record only
 

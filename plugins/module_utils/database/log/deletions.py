@@ -7,13 +7,9 @@ from __future__ import annotations
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import (
-    DELETES,
-    LARGEST_NUMBERS,
-    Record,
-)
+from ...common.errors import FormatError
+from ...common.untrusted_input import parse_json
+from .records import DELETES, LARGEST_NUMBERS, Record
 
 METADATA = b"$$"  # before the name of the stream that they are about
 TRUNCATE_BEFORE = "$tb"

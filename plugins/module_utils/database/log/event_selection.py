@@ -8,19 +8,15 @@ import itertools
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding, refuse_log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import search
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.deletions import METADATA
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.page_cache import spare_cache
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import LAST_TICK, Point
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import (
-    WINDOW_BYTES,
-    Log,
-    format_finding,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import COMMITTED, Record
+from ...common import meter
+from ...common.errors import ConfigError
+from ..findings import Finding, refuse_log
+from . import search
+from .deletions import METADATA
+from .page_cache import spare_cache
+from .points import LAST_TICK, Point
+from .reader import WINDOW_BYTES, Log, format_finding
+from .records import COMMITTED, Record
 
 _TIME_FORMS = "Write a date as 2026-12-18 or 2026-12-18T14:05Z, and a Unix time in seconds as @1797602700"
 ALL_TIMES = range(LAST_TICK + 1)

@@ -9,16 +9,10 @@ import functools
 import typing as t
 from json.encoder import encode_basestring_ascii as quote
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, format_second
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import (
-    JSON,
-    PROPERTIES,
-    REDACTED,
-    Record,
-    is_generated,
-)
+from ...common.errors import ServiceError
+from ...common.untrusted_input import make_printable
+from .points import SECOND, format_second
+from .records import JSON, PROPERTIES, REDACTED, Record, is_generated
 
 PIECE_LENGTH = 256 * 1024  # escaping can make a text six times as long
 

@@ -6,16 +6,12 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.tables import align_columns
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import LARGEST_NUMBERS
+from ...common.space import format_byte_size
+from ...common.tables import align_columns
+from .records import LARGEST_NUMBERS
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.summary import (
-        EventFacts,
-        Summary,
-        TableFacts,
-    )
+    from .summary import EventFacts, Summary, TableFacts
 
 ALL, DELETIONS, SIZES, EVENTS = PARTS = "all", "deletions", "sizes", "events"
 NAME_LENGTH = 1000

@@ -8,12 +8,12 @@ import contextlib
 import os
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.links import open_file
+from ...host.files.links import open_file
 
 if t.TYPE_CHECKING:
     from pathlib import Path
 
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
+    from .reader import Log
 
 SLICE_BYTES = 16 * 1024 * 1024  # one byte in its middle stands for a slice
 

@@ -9,9 +9,9 @@ import time
 import typing as t
 from datetime import datetime, timedelta
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import read_duration
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
+from ...common.errors import ConfigError
+from ...common.quantities import read_duration
+from ...common.untrusted_input import make_printable
 
 SECOND = 10_000_000  # ticks have 100 ns, and are counted from the year 1 in UTC
 LAST_TICK = 3_155_378_975_999_999_999  # of the year 9999

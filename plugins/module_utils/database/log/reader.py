@@ -14,40 +14,17 @@ import typing as t
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import checkpoints, data_directory
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import read_checkpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import ALIGNED_VERSION, Chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
-    ChunkCache,
-    DataDirectory,
-    Gaps,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import (
-    Evidence,
-    Finding,
-    Kind,
-    refuse_log,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import HEADER_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import records
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.chunks import (
-    open_chunk,
-    read_chunk,
-    require_readable,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import (
-    COMMIT,
-    COMMITTED,
-    DATA,
-    DELETES,
-    ENDS,
-    EPOCH,
-    EPOCH_INFORMATION,
-    Epoch,
-    Record,
-)
+from ...common import data_files
+from ...common.errors import FormatError
+from .. import checkpoints, data_directory
+from ..checkpoints import read_checkpoint
+from ..chunk_files import ALIGNED_VERSION, Chunk
+from ..data_directory import ChunkCache, DataDirectory, Gaps
+from ..findings import Evidence, Finding, Kind, refuse_log
+from ..identity import HEADER_BYTES
+from . import records
+from .chunks import open_chunk, read_chunk, require_readable
+from .records import COMMIT, COMMITTED, DATA, DELETES, ENDS, EPOCH, EPOCH_INFORMATION, Epoch, Record
 
 WINDOW_BYTES = 16 * 1024 * 1024  # a long read proceeds in steps of this size
 _T = t.TypeVar("_T")

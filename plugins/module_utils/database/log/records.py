@@ -10,10 +10,10 @@ from __future__ import annotations
 import struct
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.releases import SERIES
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import LAST_TICK
+from ...common.errors import FormatError
+from ...common.releases import SERIES
+from ...common.untrusted_input import parse_json
+from .points import LAST_TICK
 
 PREPARE, COMMIT, EPOCH = 0, 1, 2
 # The flags of a prepare. With COMMITTED it is part of a batch; without, it waits for the commit of its transaction.

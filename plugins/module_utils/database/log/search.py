@@ -6,21 +6,13 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import deletions
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import (
-    COMMIT,
-    COMMITTED,
-    ENDS,
-    EPOCH,
-    EPOCH_INFORMATION,
-    PREPARE,
-    Record,
-)
+from ...common.errors import ConfigError
+from . import deletions
+from .points import Point
+from .records import COMMIT, COMMITTED, ENDS, EPOCH, EPOCH_INFORMATION, PREPARE, Record
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
+    from .reader import Log
 
 AMBIGUOUS = "time-ambiguous"
 SAMPLES = 64  # in one round

@@ -11,22 +11,14 @@ import collections
 import itertools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import deletions
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.counters import (
-    EVENT_BITS,
-    Distinct,
-    Tally,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.event_selection import Selection
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, format_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import (
-    DELETES,
-    Record,
-    is_generated,
-)
+from . import deletions
+from .counters import EVENT_BITS, Distinct, Tally
+from .event_selection import Selection
+from .points import SECOND, format_time
+from .records import DELETES, Record, is_generated
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
+    from .reader import Log
 
 ROWS, LISTED = 50, 1000  # of the largest names; of deletions and of elections, the newest
 NAME_BYTES = 1000

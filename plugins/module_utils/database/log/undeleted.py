@@ -13,19 +13,14 @@ import re
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import deletions
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.chunks import BLOCK_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.deletions import METADATA, TRUNCATE_BEFORE
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import WINDOW_BYTES, Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import (
-    COMMITTED,
-    DATA,
-    SCAVENGE_POINTS,
-    Record,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.links import open_file
+from ...common import meter
+from ...host.files.links import open_file
+from . import deletions
+from .chunks import BLOCK_BYTES
+from .deletions import METADATA, TRUNCATE_BEFORE
+from .points import SECOND
+from .reader import WINDOW_BYTES, Log
+from .records import COMMITTED, DATA, SCAVENGE_POINTS, Record
 
 Limits = t.Mapping[str, int]
 STATE = "scavenging/scavenging.db"  # in the index directory

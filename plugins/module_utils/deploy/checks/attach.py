@@ -10,41 +10,27 @@ import re
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    FormatError,
-    Playbook,
-    Problem,
-    Remedy,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import (
-    drop_suffix,
-    is_newer,
-    is_release,
-    parse_release,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    data_directory,
-    history_marker,
-    unmanaged,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.unmanaged import CODE, MISMATCH, TAKE_OVER
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import dotnet, execution
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import continuous_backup
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import executables
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_services
+from ...common.errors import FormatError, Playbook, Problem, Remedy
+from ...common.untrusted_input import parse_json
+from ...common.versions import drop_suffix, is_newer, is_release, parse_release
+from ...common.wait import wait_until
+from ...database import data_directory, history_marker, unmanaged
+from ...database.integrity import last_verification
+from ...database.log.reader import Log
+from ...database.unmanaged import CODE, MISMATCH, TAKE_OVER
+from ...host import procfs
+from ...host.files import locations
+from ...service.providers import systemd
+from ...service.running import data, process_tree
+from ...service.stopping.peers import ClusterClient
+from ...service.units import foreign_services
+from ..plan import continuous_backup
+from ..software import executables
+from . import dotnet, execution
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import View
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import InspectedMachine
+    from ...cluster.gossip.view import View
+    from ...config.plan_types import InspectedMachine
 
 RESTART_S = 5.0  # the node may be starting, and its gossip is up to 2 s old
 _ANONYMOUS_VOLUME = re.compile(r"/volumes/[0-9a-f]{64}/_data(?:/|$)")

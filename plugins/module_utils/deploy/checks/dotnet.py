@@ -16,16 +16,16 @@ import resource
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, Remedy, Shell
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import is_within
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import isolated, keyed
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import InspectedMachine
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import executables
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, programs, vendor
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import access
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from ...common import server_traits
+from ...common.errors import Problem, Remedy, Shell
+from ...common.paths import is_within
+from ...config import isolated, keyed
+from ...config.options import option_set
+from ...config.plan_types import InspectedMachine
+from ...host import accounts, programs, vendor
+from ...host.files import access
+from ...service.providers import systemd
+from ..software import executables
 
 Problems = t.Iterator[Problem]
 

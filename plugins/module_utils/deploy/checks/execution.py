@@ -11,11 +11,11 @@ import shlex
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, Remedy, Shell
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import executables
+from ...common.errors import Problem, Remedy, Shell
+from ..software import executables
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import InspectedMachine
+    from ...config.plan_types import InspectedMachine
 
 NO_EXEC = "no-exec"
 FAPOLICYD, FAPOLICYD_PID = Path("/etc/fapolicyd"), Path("/run/fapolicyd.pid")

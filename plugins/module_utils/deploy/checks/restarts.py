@@ -7,17 +7,14 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import (
-    DeployedServer,
-    DeployedServers,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import next_start
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.server_start import Start
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import unit_needs, unit_start
+from ...common import server_traits
+from ...common.errors import EventStoreError, Problem
+from ...config.options import option_set
+from ...config.state_types import DeployedServer, DeployedServers
+from ...service.providers import systemd
+from ...service.running import next_start
+from ...service.running.server_start import Start
+from ...service.units import unit_needs, unit_start
 
 
 def find_start_faults(record: DeployedServers | None) -> list[Problem]:

@@ -6,14 +6,9 @@ from __future__ import annotations
 
 import re
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Playbook,
-    Problem,
-    ProblemFacts,
-    Remedy,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import FULL
+from ...common.errors import Playbook, Problem, ProblemFacts, Remedy
+from ...common.sentences import group_by_statement
+from ...common.space import FULL
 
 # It writes nothing. Ansible needs the first two directories, and playbooks the third.
 SCRIPT = (

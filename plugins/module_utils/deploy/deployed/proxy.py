@@ -13,19 +13,14 @@ import re
 import shlex
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    EventStoreError,
-    Playbook,
-    Problem,
-    Remedy,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import MASK
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import unit_start
+from ...common import server_traits
+from ...common.endpoint import Endpoint
+from ...common.errors import EventStoreError, Playbook, Problem, Remedy
+from ...common.secret import MASK
+from ...config.plan_types import Plan
+from ...host import programs
+from ...service.providers import systemd
+from ...service.units import unit_start
 
 Variables = t.Mapping[str, str]
 

@@ -10,8 +10,8 @@ import shutil
 import socket
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
+from ...common.endpoint import Endpoint
+from ...host import programs
 
 CONNECT_S = 2.5  # a lost packet is sent again after 1 s
 # Both directions: a node that finds an old one by DNS calls it, and most firewalls let the answers in.

@@ -6,11 +6,11 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import is_ip
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import Fence
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence import record
+from ...common.endpoint import is_ip
+from ...config import addresses
+from ...config.plan_types import Plan
+from ...config.state_types import Fence
+from . import record
 
 _OF_NETWORK = (
     "This was NOT checked. Keep it closed, and let only the controller reach those hosts: when they return, "

@@ -14,26 +14,18 @@ import posixpath
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import normalize_path
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import Value, option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
-    MachinePlan,
-    Plan,
-    RunningServer,
-    ServicePlan,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.seeds import is_same_value
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.values import plain
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.unmanaged import LOOPBACK
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import on_windows, packaged
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import (
-    PlannedServer,
-    map_options_to_variables,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import NODE_VARIABLES, VARIABLES
+from ...common import server_traits
+from ...common.paths import normalize_path
+from ...config import addresses
+from ...config.options import Value, option_set
+from ...config.plan_types import MachinePlan, Plan, RunningServer, ServicePlan
+from ...config.seeds import is_same_value
+from ...config.values import plain
+from ...database.unmanaged import LOOPBACK
+from . import on_windows, packaged
+from .plan import plan
+from .server import PlannedServer, map_options_to_variables
+from .variables import NODE_VARIABLES, VARIABLES
 
 Values = dict[str, t.Any]
 Found = t.Mapping[str, t.Sequence[RunningServer]]

@@ -6,11 +6,11 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
+from ...common import server_traits
+from ...common.endpoint import Endpoint
+from ...config import addresses
+from ...config.options import option_set
+from ...config.plan_types import Plan
 
 CONNECT = "Clients connect with"
 _SEEDS_IN_STRING = "3.7.0"  # earlier .NET libraries throw an exception for a string without ConnectTo

@@ -9,15 +9,15 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_newer
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Found
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import licence
+from ...common.errors import Problem
+from ...common.versions import is_newer
+from ...config.settings import Found
+from . import licence
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Settings
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import HostVariables
+    from ...config.plan_types import Plan
+    from ...config.settings import Settings
+    from .variables import HostVariables
 
 VARIABLE = "eventstore_continuous_backup"
 # From here on, a batch stays in one chunk, a scavenge has a point, and all nodes have the same headers.

@@ -6,9 +6,9 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Problem, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import VARIABLES, HostVariables
+from ...common.errors import Again, Problem, Remedy
+from ...common.sentences import group_by_statement
+from .variables import VARIABLES, HostVariables
 
 VARIABLE = "eventstore_inventory_group"
 NAME = "eventstore_cluster_name"

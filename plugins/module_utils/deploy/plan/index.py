@@ -9,16 +9,12 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import is_within, join, normalize_path
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.index_directory import (
-    DANGER,
-    SET_INDEX,
-    find_overlap,
-)
+from ...common.errors import Problem
+from ...common.paths import is_within, join, normalize_path
+from ...database.index_directory import DANGER, SET_INDEX, find_overlap
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan, NodePlan
+    from ...config.plan_types import MachinePlan, NodePlan
 
 
 def locate_index(node: NodePlan) -> str:

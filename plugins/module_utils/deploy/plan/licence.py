@@ -11,12 +11,12 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Found, Settings, build_settings
+from ...common import server_traits
+from ...common.errors import Playbook, Remedy
+from ...config.settings import Found, Settings, build_settings
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan, ServicePlan
+    from ...config.plan_types import Plan, ServicePlan
 
 SET_KEY = "Set LicenseKey in the section Licensing of eventstore_database_options, even if a JSON file has it too"
 LAST_WITHOUT = "26.0 (long-term) and 26.1 are the last series that run as a cluster without a licence"

@@ -13,35 +13,20 @@ import ipaddress
 import itertools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import is_any, is_ip
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    ConfigError,
-    Problem,
-    WatchdogError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import is_within, join, normalize_path
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, commands, layers, values
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Setting
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
-    Options,
-    Plan,
-    list_machine_servers,
-    list_machine_units,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.seeds import is_same_value
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicious_values import (
-    check_http_prefixes,
-    suggest_wildcard_prefixes,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import index, licence
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import (
-    PlannedServer,
-    list_planned_servers,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import HostVariables
+from ...common import server_traits
+from ...common.endpoint import is_any, is_ip
+from ...common.errors import ConfigError, Problem, WatchdogError
+from ...common.paths import is_within, join, normalize_path
+from ...common.sentences import group_by_statement
+from ...config import addresses, commands, layers, values
+from ...config.effective import Setting
+from ...config.options import option_set
+from ...config.plan_types import Options, Plan, list_machine_servers, list_machine_units
+from ...config.seeds import is_same_value
+from ...config.suspicious_values import check_http_prefixes, suggest_wildcard_prefixes
+from . import index, licence
+from .server import PlannedServer, list_planned_servers
+from .variables import HostVariables
 
 Problems = t.Iterator[Problem]
 Rule = t.Callable[[Plan, t.Sequence[HostVariables]], Problems]

@@ -11,16 +11,13 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import (
-    get_rules,
-    list_playbooks_with,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan, list_voting_nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.promote_advice import advise_promotion
+from ...common.errors import Playbook, Problem, Remedy
+from ...common.playbooks.table import get_rules, list_playbooks_with
+from ...config.plan_types import Plan, list_voting_nodes
+from .promote_advice import advise_promotion
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import MemberFacts
+    from ...cluster.gossip.types import MemberFacts
 
 LOST = "lost"
 

@@ -4,9 +4,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Options
+from ...common import server_traits
+from ...config import addresses
+from ...config.plan_types import Options
 
 
 def find_role(options: Options) -> str:

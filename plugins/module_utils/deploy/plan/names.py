@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
+from ...common.errors import Problem
 
 # The beginning of the problem of a plan without the address.
 NOT_SET = "eventstore_int_ip is not set"

@@ -15,19 +15,11 @@ import ntpath
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy, Shell
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import (
-    explain_bad_path,
-    is_within,
-    normalize_path,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
-    MachinePlan,
-    NodePlan,
-    RunningServer,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import services
+from ...common import server_traits
+from ...common.errors import Playbook, Problem, Remedy, Shell
+from ...common.paths import explain_bad_path, is_within, normalize_path
+from ...config.plan_types import MachinePlan, NodePlan, RunningServer
+from ...host.windows import services
 
 Facts = t.Mapping[str, t.Any]
 

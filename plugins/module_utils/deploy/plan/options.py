@@ -13,20 +13,20 @@ import re
 import typing as t
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import explain_bad_path
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import checks, renamed_options
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import PREFIX, find_referenced_variable
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import Option, OptionSet, option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.translation import translate_options
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.values import plain
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.requested_version import NAME as VERSION
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import name_options_variable
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.starts import PLANNED
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import HostVariables
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import kontrol_plane
+from ...common import server_traits
+from ...common.errors import ConfigError, Problem
+from ...common.paths import explain_bad_path
+from ...common.sentences import group_by_statement
+from ...config import checks, renamed_options
+from ...config.layers import PREFIX, find_referenced_variable
+from ...config.options import Option, OptionSet, option_set
+from ...config.translation import translate_options
+from ...config.values import plain
+from ...service.starting import kontrol_plane
+from .requested_version import NAME as VERSION
+from .server import name_options_variable
+from .starts import PLANNED
+from .variables import HostVariables
 
 VARIABLE = "eventstore_environment"
 # The options that say where a server and its data are, and what its part in the cluster is.

@@ -12,12 +12,12 @@ import posixpath
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import ADOPT, OWN_SERVICE
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import RunningServer
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import on_windows
+from ...common import server_traits
+from ...common.sentences import ADOPT, OWN_SERVICE
+from ...config import addresses
+from ...config.options import option_set
+from ...config.plan_types import RunningServer
+from . import on_windows
 
 SEEDS = "GossipSeed"
 # How nodes find and reach each other, which means nothing to one that is alone.

@@ -7,18 +7,13 @@ from __future__ import annotations
 import itertools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import is_ip
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Playbook,
-    Problem,
-    Remedy,
-    TopologyError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import join
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.quorum import quorum
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
+from ...common import server_traits
+from ...common.endpoint import is_ip
+from ...common.errors import Playbook, Problem, Remedy, TopologyError
+from ...common.paths import join
+from ...common.quorum import quorum
+from ...config import addresses
+from ...config.plan_types import (
     Dns,
     MachinePlan,
     ManagerPlan,
@@ -32,37 +27,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
     list_machine_units,
     locate_home,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import (
-    continuous_backup,
-    lint,
-    names,
-    requested_version,
-    starts,
-    tolerated_problems,
-    unmanaged,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import check_single_cluster
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.membership import locate_endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.options import (
-    check_environment,
-    read_options,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import (
-    PlannedServer,
-    build_node_options,
-    find_default_log,
-    plan_certificates,
-    plan_tls,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import (
-    MODERN,
-    PACKAGE,
-    VARIABLES,
-    HostVariables,
-    check_cluster_wide_variables,
-    read_machine,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import nssm
+from ...host.windows import nssm
+from . import continuous_backup, lint, names, requested_version, starts, tolerated_problems, unmanaged
+from .group import check_single_cluster
+from .membership import locate_endpoint
+from .options import check_environment, read_options
+from .server import PlannedServer, build_node_options, find_default_log, plan_certificates, plan_tls
+from .variables import MODERN, PACKAGE, VARIABLES, HostVariables, check_cluster_wide_variables, read_machine
 
 
 def plan(

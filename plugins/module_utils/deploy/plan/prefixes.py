@@ -8,7 +8,7 @@ import difflib
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import PREFIX, VARIABLES
+from .variables import PREFIX, VARIABLES
 
 _PRODUCTS = ("eventstore", "eventstoredb", "kurrentdb", "kurrent", "esdb")
 _NAME = re.compile(r"((?:event_|kurrent_(?=db_))?[a-z]+(?:_db(?=_))?)_(\w+)")

@@ -6,8 +6,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan, list_voting_nodes
+from ...common.errors import Playbook, Remedy
+from ...config.plan_types import Plan, list_voting_nodes
 
 FINISH_MOVE = Remedy("To give the nodes the roles of the inventory", Playbook("promote"))
 PUT_LOST_BACK = (

@@ -7,22 +7,16 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint, is_ip
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import join
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, isolated
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.membership import find_role
+from ...common import server_traits
+from ...common.endpoint import Endpoint, is_ip
+from ...common.paths import join
+from ...config import addresses, isolated
+from ...config.options import option_set
+from .membership import find_role
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
-        Certificates,
-        Dns,
-        MachinePlan,
-        Options,
-        ServicePlan,
-    )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import HostVariables
+    from ...config.plan_types import Certificates, Dns, MachinePlan, Options, ServicePlan
+    from .variables import HostVariables
 
 
 _FROM_20 = ("replication_port", "node_port")

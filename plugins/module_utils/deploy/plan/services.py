@@ -7,15 +7,11 @@ from __future__ import annotations
 import ntpath
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import join
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import list_planned_servers
+from ...common.paths import join
+from .server import list_planned_servers
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
-        MachinePlan,
-        Plan,
-        ServicePlan,
-    )
+    from ...config.plan_types import MachinePlan, Plan, ServicePlan
 
 
 def build_config_entries(machine: MachinePlan, suffix: str = "", directory: str = "") -> list[dict[str, t.Any]]:

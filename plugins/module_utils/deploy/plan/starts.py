@@ -11,26 +11,20 @@ from __future__ import annotations
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, isolated, layers, writing
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Found, build_settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicious_values import (
-    check_client_prefixes,
-    describe_suspicious_values,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import licence
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import (
-    PlannedServer,
-    list_planned_servers,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import kontrol_plane
+from ...common.errors import ConfigError, Problem
+from ...common.sentences import group_by_statement
+from ...config import addresses, isolated, layers, writing
+from ...config.effective import Effective
+from ...config.options import option_set
+from ...config.settings import Found, build_settings
+from ...config.suspicious_values import check_client_prefixes, describe_suspicious_values
+from ...service.starting import kontrol_plane
+from . import licence
+from .server import PlannedServer, list_planned_servers
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan, ServicePlan
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import HostVariables
+    from ...config.plan_types import Plan, ServicePlan
+    from .variables import HostVariables
 
 ENVIRONMENT, OPTIONS = "eventstore_environment", "eventstore_database_options"
 # The options from which a plan computes addresses, directories and endpoints, even if it does not set them.

@@ -11,30 +11,18 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_quorum import QUORUM_UNKNOWN
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits, versions
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    SEE_STATUS,
-    Again,
-    Playbook,
-    Problem,
-    ProblemFacts,
-    Remedy,
-    Shell,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import is_secret_variable, split_secrets
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import (
-    ADOPT,
-    OWN_SERVICE,
-    group_by_statement,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan, NodePlan, Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.values import plain
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import on_windows, packaged, starts
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import map_options_to_variables
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import kontrol_plane
+from ...cluster.gossip.rules_quorum import QUORUM_UNKNOWN
+from ...common import server_traits, versions
+from ...common.errors import SEE_STATUS, Again, Playbook, Problem, ProblemFacts, Remedy, Shell
+from ...common.secret import is_secret_variable, split_secrets
+from ...common.sentences import ADOPT, OWN_SERVICE, group_by_statement
+from ...config import addresses
+from ...config.options import option_set
+from ...config.plan_types import MachinePlan, NodePlan, Plan
+from ...config.values import plain
+from ...service.starting import kontrol_plane
+from . import on_windows, packaged, starts
+from .server import map_options_to_variables
 
 Facts = t.Mapping[str, t.Any]
 

@@ -10,13 +10,13 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import licence, options
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import PREFIX
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import kontrol_plane
+from ...service.starting import kontrol_plane
+from . import licence, options
+from .variables import PREFIX
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ProblemFacts
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
+    from ...common.errors import ProblemFacts
+    from ...config.plan_types import Plan
 
 _STARTING = ("start", "recover")
 _USING_BACKUPS = ("backup", "backups", "inspect")

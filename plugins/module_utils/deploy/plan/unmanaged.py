@@ -7,30 +7,18 @@ from __future__ import annotations
 import dataclasses
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_quorum import QUORUM_UNKNOWN
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Playbook,
-    Problem,
-    ProblemFacts,
-    read_problem,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import join
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks import table
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_newer
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.unmanaged import (
-    CODE,
-    MISMATCH,
-    OLDEST_VERSION,
-    TAKE_OVER,
-    VARIABLE,
-    suggest_export,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import PACKAGE
+from ...cluster.gossip.rules_quorum import QUORUM_UNKNOWN
+from ...common.errors import Playbook, Problem, ProblemFacts, read_problem
+from ...common.paths import join
+from ...common.playbooks import table
+from ...common.versions import is_newer
+from ...database.unmanaged import CODE, MISMATCH, OLDEST_VERSION, TAKE_OVER, VARIABLE, suggest_export
+from .variables import PACKAGE
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import HostVariables
+    from ...cluster.gossip.types import ClusterFacts
+    from ...config.plan_types import Plan
+    from .variables import HostVariables
 
 
 def check(plan: Plan, inventory: t.Sequence[HostVariables]) -> t.Iterator[Problem]:

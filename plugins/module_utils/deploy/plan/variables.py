@@ -16,21 +16,17 @@ import typing as t
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import keys, server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint, is_ip, is_name
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import explain_bad_path
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import (
-    is_off,
-    read_duration,
-    read_size,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import has_credentials
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_checksum
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import parse_release
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.checks import DNS_NAME
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import requested_version as versions
+from ...common import keys, server_traits
+from ...common.endpoint import Endpoint, is_ip, is_name
+from ...common.errors import FormatError, Problem
+from ...common.paths import explain_bad_path
+from ...common.quantities import is_off, read_duration, read_size
+from ...common.secret import has_credentials
+from ...common.sentences import group_by_statement
+from ...common.untrusted_input import parse_checksum
+from ...common.versions import parse_release
+from ...config.checks import DNS_NAME
+from . import requested_version as versions
 
 try:
     import yaml

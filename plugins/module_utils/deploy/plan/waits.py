@@ -11,23 +11,20 @@ from __future__ import annotations
 import enum
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import members
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_quorum import QUORUM_UNKNOWN
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook, Problem, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.server_traits import can_replicate
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan, list_voting_nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
+from ...cluster.gossip import members
+from ...cluster.gossip.rules_quorum import QUORUM_UNKNOWN
+from ...cluster.gossip.view import ClusterView
+from ...common.errors import Again, Playbook, Problem, Remedy
+from ...common.http import sweep
+from ...common.sentences import join_names
+from ...common.server_traits import can_replicate
+from ...config.plan_types import Plan, list_voting_nodes
+from ...database import identity
+from .lost import list_lost
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import (
-        ClusterFacts,
-        MemberFacts,
-    )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import HostStates
+    from ...cluster.gossip.types import ClusterFacts, MemberFacts
+    from ...config.state_types import HostStates
 
 # The value of quorum_until with which the playbooks ask for this wait.
 READY = "ready"

@@ -10,33 +10,20 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import has_elected_leader
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_quorum import QUORUM_UNKNOWN
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Playbook,
-    Problem,
-    ProblemFacts,
-    Remedy,
-    read_problem,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
-    Plan,
-    list_voting_nodes,
-    map_node_roles,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import HostStates
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import index_own_nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import waits
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import LOST
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.recovery import advise_restore
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.sites import OLD_SITE, ONLY_REPLICAS
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import (
-    advise_refill,
-    report_corruption,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import RESTORE_UNFINISHED
+from ...cluster.gossip.report import has_elected_leader
+from ...cluster.gossip.rules_quorum import QUORUM_UNKNOWN
+from ...cluster.gossip.types import ClusterFacts
+from ...common.errors import Playbook, Problem, ProblemFacts, Remedy, read_problem
+from ...config.plan_types import Plan, list_voting_nodes, map_node_roles
+from ...config.state_types import HostStates
+from ...database import identity
+from ...service.starting.conditions import advise_refill, report_corruption
+from ...service.starting.holds import RESTORE_UNFINISHED
+from ..deployed.types import index_own_nodes
+from ..plan import waits
+from ..plan.lost import LOST
+from .recovery import advise_restore
+from .sites import OLD_SITE, ONLY_REPLICAS
 
 Facts = t.Mapping[str, t.Any]
 

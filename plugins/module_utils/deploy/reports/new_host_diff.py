@@ -10,7 +10,7 @@ from __future__ import annotations
 import posixpath
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
+from ...common.sentences import group_by_statement
 
 Diff = t.Mapping[str, t.Any]
 

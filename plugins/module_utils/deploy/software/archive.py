@@ -25,11 +25,11 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from urllib.parse import urlsplit
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import DistributionError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import has_credentials
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_newer, parse_release
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import executables
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import package as deb
+from ...common.errors import DistributionError
+from ...common.secret import has_credentials
+from ...common.versions import is_newer, parse_release
+from . import executables
+from . import package as deb
 
 MAX_BYTES = 4 * 1024**3
 MAX_ENTRIES = 100_000

@@ -17,15 +17,12 @@ import shutil
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import DistributionError, FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import (
-    parse_checksum,
-    parse_json,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import archive
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import mono, procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, locations
+from ...common.errors import DistributionError, FormatError
+from ...common.untrusted_input import parse_checksum, parse_json
+from ...database import gate
+from ...host import mono, procfs
+from ...host.files import atomic, locations
+from . import archive
 
 MARKER = ".es_distribution.json"
 TEMPORARY = ".es_distribution-"

@@ -11,12 +11,9 @@ import typing as t
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import DistributionError
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.repositories import (
-    is_locked,
-    run_when_unlocked,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.vendor import DATABASE, Run, program
+from ...common.errors import DistributionError
+from ...host.vendor import DATABASE, Run, program
+from .repositories import is_locked, run_when_unlocked
 
 # There only where needrestart is installed. It restarts services after updates, and does not ask the cluster.
 NEEDRESTART = Path("/etc/needrestart/conf.d")

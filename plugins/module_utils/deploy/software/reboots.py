@@ -12,8 +12,8 @@ import shutil
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.vendor import Run, program
+from ...host import procfs
+from ...host.vendor import Run, program
 
 # Debian: its maintainers' scripts leave the file, and next to it the packages that ask for the reboot.
 REBOOT_REQUIRED = Path("/run/reboot-required")

@@ -10,8 +10,8 @@ import re
 import shlex
 import time
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import DistributionError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.vendor import Run, program
+from ...common.errors import DistributionError
+from ...host.vendor import Run, program
 
 LOCK_S = 120.0
 

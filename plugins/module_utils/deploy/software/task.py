@@ -12,25 +12,14 @@ from pathlib import Path
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import DistributionError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import strip_credentials
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import installed, repositories
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.archive import (
-    MAX_BYTES,
-    check_checksum,
-    check_url,
-    compute_checksum,
-    open_archive,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, programs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.directories import (
-    give,
-    is_given,
-    is_kept,
-    keep,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import get_tmpdir
+from ...common.errors import DistributionError
+from ...common.secret import strip_credentials
+from ...host import accounts, programs
+from ...host.files import atomic
+from ...host.files.directories import give, is_given, is_kept, keep
+from ...host.module import get_tmpdir
+from . import installed, repositories
+from .archive import MAX_BYTES, check_checksum, check_url, compute_checksum, open_archive
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "home": {"type": "path", "required": True},

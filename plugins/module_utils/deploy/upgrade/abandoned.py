@@ -6,16 +6,16 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import format_problem_lines, read_problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_newer
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.translation import Change, translate_environment
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import starts
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.requested_version import NAME as VERSION
+from ...common.errors import format_problem_lines, read_problem
+from ...common.versions import is_newer
+from ...config.translation import Change, translate_environment
+from ..plan import starts
+from ..plan.requested_version import NAME as VERSION
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ProblemFacts
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan, Plan
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import HostState
+    from ...common.errors import ProblemFacts
+    from ...config.plan_types import MachinePlan, Plan
+    from ...config.state_types import HostState
 
 _AFTER_FULL_STOP = ("site", "start")
 

@@ -6,15 +6,11 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import SEE_STATUS, Playbook, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import old_index
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import matrix, report
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import (
-    LOSS,
-    Assessment,
-    meets,
-)
+from ...common.errors import SEE_STATUS, Playbook, Remedy
+from ...config.plan_types import Plan
+from ...database import old_index
+from . import matrix, report
+from .obstacles.assessment import LOSS, Assessment, meets
 
 
 class Briefing(t.NamedTuple):

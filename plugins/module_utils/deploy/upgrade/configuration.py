@@ -6,20 +6,16 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits, space
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, layers, renamed_options
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, OptionSet, option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
-    MachinePlan,
-    Options,
-    ServicePlan,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.translation import translate_options
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import licence, starts
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import list_planned_servers
+from ...common import server_traits, space
+from ...common.errors import ConfigError, Problem
+from ...common.sentences import group_by_statement
+from ...common.versions import Version
+from ...config import addresses, layers, renamed_options
+from ...config.options import VERSIONS, OptionSet, option_set
+from ...config.plan_types import MachinePlan, Options, ServicePlan
+from ...config.translation import translate_options
+from ..plan import licence, starts
+from ..plan.server import list_planned_servers
 
 OBEYS_CHUNK_SIZE = "24.6.0"  # by the source; 23.10.8 ignores the option, and 24.10.14 obeys it (measured)
 

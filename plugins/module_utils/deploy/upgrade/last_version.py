@@ -9,26 +9,14 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook, Problem, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import (
-    OTHER_VERSION,
-    Version,
-    is_newer,
-    parse_release,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
-    InspectedMachine,
-    MachinePlan,
-    list_machine_servers,
-    list_machine_units,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import note
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.keep_installed import (
-    parse_command_version,
-)
+from ...common.data_files import WRITER
+from ...common.errors import Again, Playbook, Problem, Remedy
+from ...common.versions import OTHER_VERSION, Version, is_newer, parse_release
+from ...config.plan_types import InspectedMachine, MachinePlan, list_machine_servers, list_machine_units
+from ...database import history_marker
+from ...service.providers import systemd
+from ...service.providers.keep_installed import parse_command_version
+from . import note
 
 
 def read_last_versions(machine: InspectedMachine) -> dict[str, str]:
@@ -60,7 +48,7 @@ def compare_last_versions(found: t.Mapping[str, str], version: str) -> t.Iterato
 
 def advise_on_other_version(found: str, planned: str) -> tuple[str, list[Remedy]]:
     """Return the hint and the remedies for nodes that run, or last ran, another version than the planned one."""
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import matrix  # rarely used
+    from . import matrix  # rarely used
 
     keep = Remedy("To keep the version", Again({"eventstore_version": found}))
     if is_newer(found, planned):
@@ -82,7 +70,7 @@ def _list_service_names(machine: InspectedMachine, service: str) -> list[str]:
 def _read_command(machine: InspectedMachine, service: str) -> list[str]:
     if systemd.runs(machine["provider"]):
         return systemd.read_installed_command(service)
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import daemon  # rarely used
+    from ...service.providers import daemon  # rarely used
 
     record = daemon.Record.read(Path(machine["run_dir"]) / f"{service}.pid")
     return list(record.argv) if record else []

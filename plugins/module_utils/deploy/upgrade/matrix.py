@@ -11,10 +11,10 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.releases import SERIES
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Span, Version, series, span
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.licence import SET_KEY
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import clients
+from ...common.releases import SERIES
+from ...common.versions import Span, Version, series, span
+from ..plan.licence import SET_KEY
+from .obstacles import clients
 
 ROLLING = "rolling"
 MASTER_LAST = "rolling, master last"

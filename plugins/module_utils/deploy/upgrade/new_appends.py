@@ -7,16 +7,12 @@ from __future__ import annotations
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_second
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import WINDOW_BYTES, Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import (
-    COMMITTED,
-    PROPERTIES,
-    Record,
-)
+from ...common import meter
+from ...common.errors import EventStoreError
+from ...common.untrusted_input import make_printable
+from ...database.log.points import format_second
+from ...database.log.reader import WINDOW_BYTES, Log
+from ...database.log.records import COMMITTED, PROPERTIES, Record
 
 
 class Search(t.NamedTuple):

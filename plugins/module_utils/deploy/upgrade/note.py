@@ -10,9 +10,9 @@ from __future__ import annotations
 import json
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import parse_release
+from ...common.errors import FormatError
+from ...common.untrusted_input import parse_json
+from ...common.versions import parse_release
 
 SUFFIX = ".upgrade"
 FORMAT = 1

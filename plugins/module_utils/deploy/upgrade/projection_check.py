@@ -13,17 +13,11 @@ import typing as t
 from dataclasses import dataclass
 from enum import Enum
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Unauthorized
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.projections import (
-    BUSY_S,
-    CONFIRM_S,
-    START_S,
-    Projection,
-    Projections,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ...cluster.admin.client import Unauthorized
+from ...cluster.admin.projections import BUSY_S, CONFIRM_S, START_S, Projection, Projections
+from ...common.errors import GossipError
+from ...common.sentences import group_by_statement
+from ...common.wait import wait_until
 
 LONGEST_S = 300.0
 # The last percent of a large input is many events, so the projections are watched a little longer.

@@ -10,21 +10,13 @@ from __future__ import annotations
 import typing as t
 from urllib.parse import quote
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import projection_commands, projections
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Unauthorized
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.projection_commands import (
-    DISABLE,
-    ENABLE,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    GossipError,
-    Remedy,
-    UpgradeError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.way_back import advise_to_ignore
+from ...cluster.admin import projection_commands, projections
+from ...cluster.admin.client import Unauthorized
+from ...cluster.admin.projection_commands import DISABLE, ENABLE
+from ...common.errors import Again, GossipError, Remedy, UpgradeError
+from ...common.untrusted_input import make_printable
+from ...common.wait import wait_until
+from .way_back import advise_to_ignore
 
 BY_HAND = "See guide_upgrade.rst#stopping-the-projections"
 # Sends a method and a path to the present leader, as a user. Returns the status and the body, or 0 and the reason.

@@ -8,32 +8,20 @@ import re
 import textwrap
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.advice_generated import ADVICE
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts, MemberFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    SEE_STATUS,
-    Playbook,
-    Problem,
-    ProblemFacts,
-    UpgradeError,
-    format_problem_lines,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import join
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import licence, waits
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.requested_version import read
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import list_planned_servers
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import (
-    configuration,
-    matrix,
-    routes,
-    support,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import is_checked
+from ...cluster.gossip.advice_generated import ADVICE
+from ...cluster.gossip.types import ClusterFacts, MemberFacts
+from ...common import server_traits
+from ...common.errors import SEE_STATUS, Playbook, Problem, ProblemFacts, UpgradeError, format_problem_lines
+from ...common.paths import join
+from ...common.sentences import group_by_statement
+from ...common.versions import Version
+from ...config.plan_types import Plan
+from ..plan import licence, waits
+from ..plan.lost import list_lost
+from ..plan.requested_version import read
+from ..plan.server import list_planned_servers
+from . import configuration, matrix, routes, support
+from .obstacles.assessment import is_checked
 
 HopFacts = t.Mapping[str, t.Any]
 

@@ -7,17 +7,14 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Remedy, UpgradeError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.server_traits import (
-    describe_rollback_loss,
-    is_known,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version, parse_release, series
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import LOST, list_lost
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import matrix
+from ...common.errors import Playbook, Remedy, UpgradeError
+from ...common.server_traits import describe_rollback_loss, is_known
+from ...common.versions import Version, parse_release, series
+from ..plan.lost import LOST, list_lost
+from . import matrix
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
+    from ...config.plan_types import Plan
 
 _ASK = "Ask the vendor, or choose another version"
 _NO_DOCUMENT = "rollback is undocumented; it was tested from 23.10.6, 24.10.4 and 26.1.0"

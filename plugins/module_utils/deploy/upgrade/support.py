@@ -12,14 +12,9 @@ from __future__ import annotations
 import typing as t
 from datetime import date, datetime, timedelta, timezone
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.releases import READ, SERIES
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import (
-    Span,
-    Version,
-    parse_release,
-    span,
-)
+from ...common.errors import Playbook, Problem, Remedy
+from ...common.releases import READ, SERIES
+from ...common.versions import Span, Version, parse_release, span
 
 SOON = timedelta(days=90)
 RELEASED = {series.name: series.began for series in SERIES if series.began}

@@ -6,24 +6,18 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    Playbook,
-    Problem,
-    Remedy,
-    join_list,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan, list_voting_nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import routes
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import secondary_indexes
+from ...common import server_traits
+from ...common.errors import Again, Playbook, Problem, Remedy, join_list
+from ...common.versions import Version
+from ...config.plan_types import Plan, list_voting_nodes
+from ...service.defining import secondary_indexes
+from ..plan.lost import list_lost
+from . import routes
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.new_appends import Search
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import Note
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.projection_check import Trial
+    from .new_appends import Search
+    from .note import Note
+    from .projection_check import Trial
 
 PAUSE, IGNORE = routes.PAUSE, "upgrade_ignore_projections"
 _UPLOADING_S = 600  # a continuous backup that is further behind is not expected to reach the present

@@ -10,7 +10,7 @@ import shlex
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, Remedy, Shell
+from ...common.errors import Problem, Remedy, Shell
 
 
 def check_for_node(directory: str, data: str) -> Problem | None:

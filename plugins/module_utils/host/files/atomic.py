@@ -11,7 +11,7 @@ import re
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, blame_file
+from ...common.errors import ConfigError, blame_file
 
 if t.TYPE_CHECKING:
     AnyPath = t.Union[str, os.PathLike[str]]

@@ -17,9 +17,9 @@ import shlex
 import stat
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Remedy, ServiceError, Shell
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.links import MAX_LINKS, split_steps
+from ...common.errors import Remedy, ServiceError, Shell
+from . import atomic
+from .links import MAX_LINKS, split_steps
 
 # What a file system makes in its root, and its check needs.
 KEPT = frozenset({"lost+found"})

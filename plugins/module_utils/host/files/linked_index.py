@@ -6,8 +6,8 @@ from __future__ import annotations
 
 import os
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import directories
+from ...common.errors import Playbook, ServiceError
+from . import directories
 
 
 def warn_of_linked_index(index: str) -> list[str]:

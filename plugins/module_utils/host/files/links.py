@@ -9,7 +9,7 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, blame_file
+from ...common.errors import ConfigError, blame_file
 
 OWN_DESCRIPTORS = "/proc/self/fd"
 MAX_LINKS = 40

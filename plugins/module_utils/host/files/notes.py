@@ -7,8 +7,8 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, state_files
+from ...common.errors import StorageError
+from . import atomic, state_files
 
 
 def write(path: Path, text: str, mode: int) -> None:

@@ -14,8 +14,8 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import blame_file
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
+from ...common.errors import blame_file
+from . import atomic
 
 MAX_BYTES = 16 * 1024 * 1024
 UNMANAGED_NOTES = Path("/var/lib/eventstore-jobs")

@@ -9,7 +9,7 @@ import binascii
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError
+from ...common.errors import HostError
 
 MARK = "ES1:"
 # What Windows answers while another program, such as a virus scanner, holds a file open or looks into a directory: the

@@ -13,8 +13,8 @@ import datetime
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import answers, network, script
+from ...common.endpoint import Endpoint
+from . import answers, network, script
 
 # The sweep may take 2 s, and the start of PowerShell some more.
 FRESH_S = 10

@@ -10,8 +10,8 @@ from __future__ import annotations
 import ntpath
 import re
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import parse_release
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import network
+from ...common.versions import parse_release
+from . import network
 
 _PROGRAM = re.compile(r'^\s*(?:"([^"]*)"|(.*?\.exe)(?=\s|$))', re.IGNORECASE)
 _CONFIG = re.compile(r'(?<=\s)(--?config[=\s]+|-ManagerConfig[:\s]+)(?:"([^"]*)"|(\S+))', re.IGNORECASE)

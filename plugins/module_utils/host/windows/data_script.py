@@ -13,9 +13,9 @@ import datetime
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import HEAD_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import answers, script
+from ...common.data_files import HEAD_BYTES
+from ...common.errors import HostError
+from . import answers, script
 
 # A chunk and a table of the index end with a checksum of their content.
 TAIL_BYTES = 128

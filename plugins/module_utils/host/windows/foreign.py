@@ -12,10 +12,10 @@ import ntpath
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import command, network, nssm
+from ...common import server_traits
+from ...common.errors import ServiceError
+from ...common.untrusted_input import parse_json
+from . import command, network, nssm
 
 # The variables of the machine, which every service gets.
 MACHINE_VARIABLES = "SYSTEM\\CurrentControlSet\\Control\\Session Manager\\Environment"

@@ -13,8 +13,8 @@ import contextlib
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import answers
+from ...common.endpoint import Endpoint
+from . import answers
 
 _IP = r"[0-9]{1,3}(?:\.[0-9]{1,3}){3}"
 # A socket that listens has no other end, no matter how its state is called.

@@ -13,7 +13,7 @@ import ntpath
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import command
+from . import command
 
 SERVICES = "SYSTEM\\CurrentControlSet\\Services"
 RESTART_DELAY_MS = 5000

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import re
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows.answers import Ran
+from .answers import Ran
 
 EVERY_S = 10
 _SYSTEM = "S-1-5-18"

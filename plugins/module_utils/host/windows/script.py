@@ -23,8 +23,8 @@ import typing as t
 import unicodedata
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import explain_bad_path
+from ...common.errors import HostError
+from ...common.paths import explain_bad_path
 
 # cmd.exe, which winrm puts between, takes lines of at most 8,191 characters.
 LONGEST_ENCODED = 8000

@@ -13,8 +13,8 @@ import struct
 import typing as t
 from dataclasses import dataclass
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows.answers import Ran
+from ...common.errors import HostError
+from .answers import Ran
 
 STATES = {
     1: "STOPPED",

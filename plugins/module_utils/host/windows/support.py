@@ -6,8 +6,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import get_rules
+from ...common.errors import Playbook, Problem, Remedy
+from ...common.playbooks.table import get_rules
 
 
 def check_playbook_support(playbook: str, machines: t.Sequence[str]) -> Problem | None:

@@ -12,8 +12,8 @@ import ipaddress
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import acl
+from ...common.errors import HostError
+from . import acl
 
 SHOW = ("netsh.exe", "http", "show", "urlacl")
 # The descriptor of a reservation that shows none.

@@ -10,19 +10,14 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    FormatError,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import EPOCH, read_checkpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import DataDirectory
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import chunks, records
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import commands, store
+from ...common.errors import Again, FormatError, Remedy, ServiceError
+from ...database import backup_manifest
+from ...database.backup_manifest import BackupName
+from ...database.checkpoints import EPOCH, read_checkpoint
+from ...database.data_directory import DataDirectory
+from ...database.log import chunks, records
+from ...database.move_aside import DB
+from . import commands, store
 
 
 def describe(backups: store.Store, last_sent: t.Mapping[str, t.Any] | None = None) -> list[dict[str, t.Any]]:

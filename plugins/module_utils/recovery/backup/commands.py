@@ -14,9 +14,9 @@ import subprocess
 import threading
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import secret
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import memory_file, procfs, programs
+from ...common import secret
+from ...common.untrusted_input import make_printable
+from ...host import memory_file, procfs, programs
 
 LINE_BYTES = 65536
 POLL_S = 0.1

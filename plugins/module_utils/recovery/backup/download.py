@@ -9,24 +9,12 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    ConfigError,
-    CorruptionError,
-    FormatError,
-    Playbook,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, disk, move_aside
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import (
-    commands,
-    mounts,
-    node_copy,
-    store,
-)
+from ...common import meter
+from ...common.errors import ConfigError, CorruptionError, FormatError, Playbook, Remedy, ServiceError
+from ...database import backup_manifest, disk, move_aside
+from ...database.file_key import FileKey
+from ...host.files import atomic
+from . import commands, mounts, node_copy, store
 
 WHERE = "eventstore_backup_receive"
 HINT = "Nothing was kept. Check the name of the backup, and that the command copies its files into $BACKUP"

@@ -13,19 +13,13 @@ import re
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    Playbook,
-    Problem,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Found, Settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import CHUNK
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
+from ...common.errors import Again, Playbook, Problem, Remedy, ServiceError
+from ...config.settings import Found, Settings
+from ...database import chunk_files
+from ...database.backup_manifest import Backup
+from ...database.chunk_files import CHUNK
+from ...database.move_aside import DB
+from . import node_copy
 
 SWITCH, KEY_PATH = "EncryptionAtRest.Enabled", "EncryptionAtRest.MasterKey.File.KeyPath"
 _KEY_FILE = re.compile(r"(\d+)(?:\..*)?\.esdb\.master\.key")

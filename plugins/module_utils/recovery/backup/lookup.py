@@ -7,20 +7,15 @@ from __future__ import annotations
 import itertools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook, Problem, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import emptiness
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import MANIFEST, BackupName
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import (
-    ORIGINAL_HISTORY,
-    UNKNOWN_HISTORY,
-    History,
-    find_last_promotion,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import INDEX
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog
+from ...common.errors import Again, Playbook, Problem, Remedy
+from ...database import emptiness
+from ...database.backup_manifest import MANIFEST, BackupName
+from ...database.lineage import ORIGINAL_HISTORY, UNKNOWN_HISTORY, History, find_last_promotion
+from ...database.move_aside import INDEX
+from . import catalog
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import ListedBackup
+    from .store import ListedBackup
 
 LATEST = "latest"
 CONTESTED = "backup-contested"

@@ -11,9 +11,9 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, StorageError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import NOTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations, state_files
+from ...common.errors import Problem, StorageError
+from ...database.data_directory import NOTES
+from ...host.files import locations, state_files
 
 FSTAB, UNITS = Path("/etc/fstab"), Path("/etc/systemd/system")
 # Next to the data of a node: the directory of its last backup, and the mount point of that disk, each in a line.

@@ -11,59 +11,31 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations, meter, server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    ConfigError,
-    CorruptionError,
-    Playbook,
-    Remedy,
-    ServiceError,
-    StorageError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version, is_newer, is_release
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import keyed
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Settings, read_settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    backup_manifest,
-    contents,
-    data_directory,
-    history_marker,
-    move_aside,
-    old_index,
-    unmanaged,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import CHUNK
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import INDEX_MAP, LAST_BACKUP
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import (
-    LOCAL,
-    Corrupt,
-    Disk,
-    detect_damage,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding, Kind
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import ORIGINAL_HISTORY
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.matrix import find_edge
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations, state_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.linked_index import warn_of_linked_index
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import (
-    keys,
-    mounts,
-    node_copy,
-    partial_backup,
-    retention,
-    source_node,
-    store,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import job_lock
+from ...common import explanations, meter, server_traits
+from ...common.errors import ConfigError, CorruptionError, Playbook, Remedy, ServiceError, StorageError
+from ...common.sentences import join_names
+from ...common.versions import Version, is_newer, is_release
+from ...common.wait import wait_until
+from ...config import keyed
+from ...config.options import option_set
+from ...config.settings import Settings, read_settings
+from ...database import backup_manifest, contents, data_directory, history_marker, move_aside, old_index, unmanaged
+from ...database.chunk_files import CHUNK
+from ...database.data_directory import INDEX_MAP, LAST_BACKUP
+from ...database.disk import LOCAL, Corrupt, Disk, detect_damage
+from ...database.file_key import FileKey
+from ...database.findings import Finding, Kind
+from ...database.integrity import last_verification
+from ...database.lineage import ORIGINAL_HISTORY
+from ...database.move_aside import DB, INDEX
+from ...deploy.upgrade.matrix import find_edge
+from ...host import procfs
+from ...host.files import locations, state_files
+from ...host.files.linked_index import warn_of_linked_index
+from ...service.running import data
+from ...service.starting.place import Place
+from ...service.stopping import job_lock
+from . import keys, mounts, node_copy, partial_backup, retention, source_node, store
 
 ATTEMPTS = 5
 OWNER_WAIT_S = 60.0  # for the end of a restart or a scavenge of an unmanaged node

@@ -14,50 +14,21 @@ import stat
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations, meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    CorruptionError,
-    FormatError,
-    Playbook,
-    StorageError,
-    is_damage,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    chunk_files,
-    contents,
-    data_directory,
-    emptiness,
-    move_aside,
-    unmanaged,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup, load
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import EPOCH
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import CHUNK, Chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import INDEX_MAP
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import (
-    LOCAL,
-    MIB,
-    Corrupt,
-    Disk,
-    File,
-    Keep,
-    Wanted,
-    detect_damage,
-    is_lost,
-    is_sound,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.checksums import is_valid_map
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.partial_backup import Partial
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import (
-    FAILED,
-    UNFINISHED,
-    Store,
-    is_marking,
-)
+from ...common import explanations, meter
+from ...common.data_files import WRITER
+from ...common.errors import CorruptionError, FormatError, Playbook, StorageError, is_damage
+from ...common.sentences import join_names
+from ...database import chunk_files, contents, data_directory, emptiness, move_aside, unmanaged
+from ...database.backup_manifest import Backup, load
+from ...database.checkpoints import EPOCH
+from ...database.chunk_files import CHUNK, Chunk
+from ...database.data_directory import INDEX_MAP
+from ...database.disk import LOCAL, MIB, Corrupt, Disk, File, Keep, Wanted, detect_damage, is_lost, is_sound
+from ...database.file_key import FileKey
+from ...database.integrity.checksums import is_valid_map
+from ...database.move_aside import DB, INDEX
+from .partial_backup import Partial
+from .store import FAILED, UNFINISHED, Store, is_marking
 
 RESERVE_BYTES = 2 * 256 * MIB  # two new chunks
 

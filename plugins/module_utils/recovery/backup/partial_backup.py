@@ -12,10 +12,10 @@ import json
 import os
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import File, lock_directory
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import UNFINISHED, Store
+from ...database import gate
+from ...database.backup_manifest import Backup
+from ...database.disk import File, lock_directory
+from .store import UNFINISHED, Store
 
 if t.TYPE_CHECKING:
     from pathlib import Path

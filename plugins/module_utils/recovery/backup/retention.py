@@ -6,11 +6,11 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import ListedBackup, Store
+from ...database.lineage import History
+from .store import ListedBackup, Store
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
+    from ...database.backup_manifest import Backup
 
 
 class Outcome(t.NamedTuple):

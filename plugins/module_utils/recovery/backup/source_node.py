@@ -6,33 +6,19 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import REPLICA
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import (
-    has_elected_leader,
-    list_behind,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_quorum import QUORUM_UNKNOWN
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    SEE_STATUS,
-    Again,
-    GossipError,
-    Playbook,
-    Problem,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import now
+from ...cluster.gossip.members import REPLICA
+from ...cluster.gossip.report import has_elected_leader, list_behind
+from ...cluster.gossip.rules_quorum import QUORUM_UNKNOWN
+from ...common.errors import SEE_STATUS, Again, GossipError, Playbook, Problem, Remedy, ServiceError
+from ...database.backup_manifest import BackupName
+from ...database.move_aside import now
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import (
-        ClusterFacts,
-        MemberFacts,
-    )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Settings
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import Store
+    from ...cluster.gossip.types import ClusterFacts, MemberFacts
+    from ...cluster.gossip.view import ClusterView
+    from ...config.settings import Settings
+    from ...database.backup_manifest import Backup
+    from .store import Store
 
 ARCHIVE_SWITCH = "Archive.Enabled"
 

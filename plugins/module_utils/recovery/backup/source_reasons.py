@@ -6,14 +6,11 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import REPLICA
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import source_node
+from ...cluster.gossip.members import REPLICA
+from . import source_node
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import (
-        ClusterFacts,
-        MemberFacts,
-    )
+    from ...cluster.gossip.types import ClusterFacts, MemberFacts
 
 
 def list_reasons(

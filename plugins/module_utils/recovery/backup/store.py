@@ -20,30 +20,16 @@ import typing as t
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import HEAD_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    DistributionError,
-    EventStoreError,
-    FormatError,
-    ServiceError,
-    blame_file,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import (
-    FORMAT,
-    MANIFEST,
-    Backup,
-    BackupName,
-    load,
-    read,
-    read_bytes,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL, Disk, is_lost
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX, now
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.directories import Others, opened
+from ...common.data_files import HEAD_BYTES
+from ...common.errors import DistributionError, EventStoreError, FormatError, ServiceError, blame_file
+from ...common.untrusted_input import parse_json
+from ...database import identity
+from ...database.backup_manifest import FORMAT, MANIFEST, Backup, BackupName, load, read, read_bytes
+from ...database.disk import LOCAL, Disk, is_lost
+from ...database.file_key import FileKey
+from ...database.move_aside import DB, INDEX, now
+from ...host.files import atomic
+from ...host.files.directories import Others, opened
 
 DIRECTORY = "/var/backups/eventstore"
 UNFINISHED = ".unfinished-"

@@ -19,50 +19,24 @@ import subprocess
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter, server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    CorruptionError,
-    FormatError,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.sweep import (
-    Access,
-    Request,
-    Result,
-    Sweeper,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import (
-    make_printable,
-    parse_json,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_newer
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, document, isolated
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import read_settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    contents,
-    data_directory,
-    disk,
-    gate,
-    move_aside,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, activity, procfs, programs
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import keys, node_copy
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import (
-    DIRECTORY,
-    FAILED,
-    VERIFIED,
-    Store,
-    keep_in_use,
-)
+from ...cluster.gossip.view import Target
+from ...common import meter, server_traits
+from ...common.data_files import WRITER
+from ...common.endpoint import Endpoint
+from ...common.errors import Again, CorruptionError, FormatError, Remedy, ServiceError
+from ...common.http.sweep import Access, Request, Result, Sweeper
+from ...common.untrusted_input import make_printable, parse_json
+from ...common.versions import is_newer
+from ...common.wait import wait_until
+from ...config import addresses, document, isolated
+from ...config.options import option_set
+from ...config.settings import read_settings
+from ...database import contents, data_directory, disk, gate, move_aside
+from ...database.backup_manifest import Backup
+from ...database.file_key import FileKey
+from ...host import accounts, activity, procfs, programs
+from . import keys, node_copy
+from .store import DIRECTORY, FAILED, VERIFIED, Store, keep_in_use
 
 if t.TYPE_CHECKING:
     import ssl

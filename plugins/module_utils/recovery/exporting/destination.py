@@ -13,14 +13,14 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import checkpoints, disk, gate
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import TRUNCATE
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import INDEX
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
+from ...common.data_files import WRITER
+from ...common.errors import ConfigError, ServiceError
+from ...database import checkpoints, disk, gate
+from ...database.checkpoints import TRUNCATE
+from ...database.move_aside import INDEX
+from ...host import accounts
+from ...host.files import atomic
+from ..backup import node_copy
 
 _OPTION = "export_path"
 DRILL_STATE = "drill.json"

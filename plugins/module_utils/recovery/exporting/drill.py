@@ -18,57 +18,31 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    ConfigError,
-    CorruptionError,
-    FormatError,
-    Playbook,
-    Remedy,
-    ServiceError,
-    Shell,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.meter import format_duration
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    checkpoints,
-    gate,
-    index_rewind,
-    unmanaged,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import CHASER, TRUNCATE
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import messages
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, UNIX_EPOCH
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.summary import describe_event
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import confinement
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import access, atomic, state_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import mounts, trial_start
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import drill_node
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting.destination import (
-    DRILL_STATE,
-    make_parents,
-    require_apart,
-    require_room,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting.stored_copy import (
-    Stamps,
-    StoredCopy,
-    Work,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import download
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import (
-    find_last_client_event,
-)
+from ...common import server_traits
+from ...common.data_files import WRITER
+from ...common.errors import ConfigError, CorruptionError, FormatError, Playbook, Remedy, ServiceError, Shell
+from ...common.meter import format_duration
+from ...common.space import format_byte_size
+from ...common.untrusted_input import parse_json
+from ...database import checkpoints, gate, index_rewind, unmanaged
+from ...database.checkpoints import CHASER, TRUNCATE
+from ...database.file_key import FileKey
+from ...database.log import messages
+from ...database.log.points import SECOND, UNIX_EPOCH
+from ...database.log.reader import Log
+from ...database.log.summary import describe_event
+from ...database.move_aside import DB, INDEX
+from ...host import confinement
+from ...host.files import access, atomic, state_files
+from ..backup import mounts, trial_start
+from ..repository import download
+from ..restore.choice.candidates import find_last_client_event
+from . import drill_node
+from .destination import DRILL_STATE, make_parents, require_apart, require_room
+from .stored_copy import Stamps, StoredCopy, Work
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_reader import (
-        StoredReader,
-    )
+    from ..restore.stored.stored_reader import StoredReader
 
 VARIABLE = "eventstore_backup_drill_dir"
 # A smaller download mostly measures the start of rclone, so it does not replace the rate of a larger one.

@@ -15,24 +15,24 @@ import re
 import typing as t
 import urllib.parse
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, isolated
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import deletions, messages, records
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import Record
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.summary import describe_event
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import confinement
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import trial_start
+from ...common import server_traits
+from ...common.errors import FormatError, ServiceError
+from ...common.untrusted_input import parse_json
+from ...common.wait import wait_until
+from ...config import addresses, isolated
+from ...config.options import option_set
+from ...database.log import deletions, messages, records
+from ...database.log.records import Record
+from ...database.log.summary import describe_event
+from ...host import confinement
+from ..backup import trial_start
 
 if t.TYPE_CHECKING:
     from pathlib import Path
 
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
+    from ...common.endpoint import Endpoint
+    from ...database.backup_manifest import Backup
+    from ...database.log.reader import Log
 
 MEMORY_BYTES = 1024**3
 # These halve the memory. The chunks have been verified, so the node need not read them all.

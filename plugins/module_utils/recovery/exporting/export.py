@@ -8,29 +8,22 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter, server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, CorruptionError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import disk, gate
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import mounts, node_copy, store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting.destination import (
-    Destination,
-    require_apart,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting.export_source import (
-    Chooser,
-    NeedsBackup,
-    Params,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting.stored_copy import StoredCopy
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import losses
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.blueprint import Blueprint
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.pieces import NO_CRC, Piece
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import cut_task
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_logs import LIST_BACKUPS
+from ...common import meter, server_traits
+from ...common.errors import ConfigError, CorruptionError
+from ...common.space import format_byte_size
+from ...database import disk, gate
+from ...database.file_key import FileKey
+from ...database.move_aside import DB, INDEX
+from ...host.files import atomic
+from ..backup import mounts, node_copy, store
+from ..restore.choice import losses
+from ..restore.staging.blueprint import Blueprint
+from ..restore.staging.pieces import NO_CRC, Piece
+from ..restore.steps import cut_task
+from ..restore.stored.stored_logs import LIST_BACKUPS
+from .destination import Destination, require_apart
+from .export_source import Chooser, NeedsBackup, Params
+from .stored_copy import StoredCopy
 
 
 def run(given: Params, *, check: bool) -> dict[str, t.Any]:

@@ -9,54 +9,25 @@ import functools
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    CorruptionError,
-    FormatError,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate, move_aside
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, download, lookup, store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting.destination import Destination
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import losses, target_choice
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import (
-    Survey,
-    find_last_client_event,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import blueprint
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.blueprint import Blueprint
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import cut_task
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import (
-    other_logs,
-    stored_files,
-    stored_task,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.point_search import (
-    Action,
-    Decision,
-    PointSearch,
-    Situation,
-    has_intact_copy,
-    refuse_early_end,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.preferences import (
-    Rule,
-    pick_latest,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_logs import (
-    LIST_BACKUPS,
-    UNCHANGED,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_reader import (
-    Description,
-    StoredReader,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_task import AroundPoint
+from ...common.errors import Again, CorruptionError, FormatError, Remedy, ServiceError
+from ...database import gate, move_aside
+from ...database.log.points import Point
+from ...database.log.reader import Log
+from ..backup import catalog, download, lookup, store
+from ..repository.log_name import LogName
+from ..repository.storage import Repository
+from ..restore.choice import losses, target_choice
+from ..restore.choice.candidates import Survey, find_last_client_event
+from ..restore.staging import blueprint
+from ..restore.staging.blueprint import Blueprint
+from ..restore.steps import cut_task
+from ..restore.stored import other_logs, stored_files, stored_task
+from ..restore.stored.point_search import Action, Decision, PointSearch, Situation, has_intact_copy, refuse_early_end
+from ..restore.stored.preferences import Rule, pick_latest
+from ..restore.stored.stored_logs import LIST_BACKUPS, UNCHANGED
+from ..restore.stored.stored_reader import Description, StoredReader
+from ..restore.stored.stored_task import AroundPoint
+from .destination import Destination
 
 Params = t.Mapping[str, t.Any]
 _THIS_HOST, _DOWNLOADS = "this host", "the repository"

@@ -9,20 +9,18 @@ import os
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory, gate
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import download
+from ...common import meter
+from ...database import data_directory, gate
+from ...database.file_key import FileKey
+from ...database.move_aside import DB, INDEX
+from ...host.files import atomic
+from ..backup import node_copy
+from ..repository import download
 
 if t.TYPE_CHECKING:
     from pathlib import Path
 
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_reader import (
-        StoredReader,
-    )
+    from ..restore.stored.stored_reader import StoredReader
 
 # Key -> the content that a file had when it was verified, with its size and its time of modification then.
 Stamps = dict[str, str]

@@ -6,13 +6,13 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import COPYING, REPLICA
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import SEE_STATUS, Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ...cluster.gossip.members import COPYING, REPLICA
+from ...common.errors import SEE_STATUS, Problem, ServiceError
+from ...common.space import format_byte_size
+from ...common.wait import wait_until
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView, ServerView
+    from ...cluster.gossip.view import ClusterView, ServerView
 
 Roles = t.Mapping[str, bool]  # machine -> whether its node votes
 TELL_S = 10.0

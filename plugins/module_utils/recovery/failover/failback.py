@@ -8,26 +8,17 @@ node is emptied again, and that is always correct.
 
 from __future__ import annotations
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    data_directory,
-    exchange,
-    history_marker,
-    move_aside,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import UNKNOWN_HISTORY, Lineage
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import search
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, DataDirectories
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import (
-    candidates,
-    losses,
-    sources,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import blueprint, staged_files
+from ...common import data_files
+from ...common.errors import EventStoreError, ServiceError
+from ...database import data_directory, exchange, history_marker, move_aside
+from ...database.disk import LOCAL
+from ...database.lineage import UNKNOWN_HISTORY, Lineage
+from ...database.log import search
+from ...database.log.points import Point
+from ...database.log.reader import Log
+from ...database.move_aside import DB, DataDirectories
+from ..restore.choice import candidates, losses, sources
+from ..restore.staging import blueprint, staged_files
 
 PURPOSE = "failback"
 

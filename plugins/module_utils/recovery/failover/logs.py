@@ -10,37 +10,21 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    EventStoreError,
-    FormatError,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    checkpoints,
-    data_directory,
-    gate,
-    history_marker,
-    identity,
-    move_aside,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import read_checkpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.last_verification import read_faults
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover import failback
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import losses
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import (
-    CutFacts,
-    describe_kept,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import diagnosis
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+from ...common import data_files
+from ...common.errors import Again, EventStoreError, FormatError, Remedy, ServiceError
+from ...common.space import format_byte_size
+from ...database import checkpoints, data_directory, gate, history_marker, identity, move_aside
+from ...database.checkpoints import read_checkpoint
+from ...database.disk import LOCAL
+from ...database.integrity.last_verification import read_faults
+from ...database.lineage import History
+from ...database.log.reader import Log
+from ...host.files import state_files
+from ...service.running import diagnosis
+from ...service.starting import holds
+from ..restore.choice import losses
+from ..restore.choice.candidates import CutFacts, describe_kept
+from . import failback
 
 Params = t.Mapping[str, t.Any]
 

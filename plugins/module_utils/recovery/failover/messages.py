@@ -6,24 +6,20 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.tables import align_columns
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import messages
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.clients import describe_connection
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.nodes import (
-    PLAYBOOK,
-    Node,
-    join_hosts,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.sites import Sites, rank
+from ...common.errors import Again, Playbook, Remedy
+from ...common.space import format_byte_size
+from ...common.tables import align_columns
+from ...database.lineage import History
+from ...database.log import messages
+from ...deploy.plan.clients import describe_connection
+from ...deploy.plan.lost import list_lost
+from .nodes import PLAYBOOK, Node, join_hosts
+from .sites import Sites, rank
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.logs import Own
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.steps import Step
+    from ...config.plan_types import Plan
+    from .logs import Own
+    from .steps import Step
 
 
 def format_logs(sites: Sites) -> list[str]:

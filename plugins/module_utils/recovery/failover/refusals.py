@@ -6,36 +6,22 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import COPYING
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    SEE_STATUS,
-    Playbook,
-    Problem,
-    Remedy,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import get_rules
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.quorum import quorum
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_second
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import LOST, list_lost
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import support
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.nodes import (
-    PLAYBOOK,
-    Node,
-    join_hosts,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.sites import Sites, is_only_marked
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.steps import (
-    Request,
-    list_promoted,
-    needs_full_stop,
-    plan_fork,
-)
+from ...cluster.gossip.members import COPYING
+from ...common import server_traits
+from ...common.errors import SEE_STATUS, Playbook, Problem, Remedy
+from ...common.playbooks.table import get_rules
+from ...common.quorum import quorum
+from ...common.versions import Version
+from ...database import identity
+from ...database.log.points import format_second
+from ...deploy.plan.lost import LOST, list_lost
+from ...deploy.upgrade import support
+from .nodes import PLAYBOOK, Node, join_hosts
+from .sites import Sites, is_only_marked
+from .steps import Request, list_promoted, needs_full_stop, plan_fork
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
+    from ...config.plan_types import Plan
 
 Problems = t.Iterator[Problem]
 UNCHANGED = "Nothing was changed"

@@ -10,11 +10,11 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.quorum import rate_logs
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
+from ...common.quorum import rate_logs
+from ...database.lineage import History
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.nodes import Node
+    from .nodes import Node
 
 
 @dataclass(frozen=True)

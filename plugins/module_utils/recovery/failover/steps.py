@@ -12,11 +12,11 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.quorum import quorum
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import EPOCH_LEAD
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import name_promotion
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.nodes import Node, join_hosts
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.sites import Sites, is_only_marked
+from ...common.quorum import quorum
+from ...database.data_directory import EPOCH_LEAD
+from ...database.lineage import name_promotion
+from .nodes import Node, join_hosts
+from .sites import Sites, is_only_marked
 
 
 @dataclass(frozen=True)

@@ -14,32 +14,17 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    CorruptionError,
-    FormatError,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    checkpoints,
-    chunk_files,
-    data_directory,
-    scavenge_safety,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import DataDirectory
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import HEADER_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.verifying_read import (
-    Checksums,
-    ServerChecksum,
-    read_blocks,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import records
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.chunks import open_chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Cache, Log
+from ...common import data_files
+from ...common.errors import Again, CorruptionError, FormatError, Remedy, ServiceError
+from ...common.sentences import join_names
+from ...database import checkpoints, chunk_files, data_directory, scavenge_safety
+from ...database.chunk_files import Chunk
+from ...database.data_directory import DataDirectory
+from ...database.identity import HEADER_BYTES
+from ...database.integrity.verifying_read import Checksums, ServerChecksum, read_blocks
+from ...database.log import records
+from ...database.log.chunks import open_chunk
+from ...database.log.reader import Cache, Log
 
 REFUSED = "Nothing was imported"
 _USE_ANOTHER = f"{REFUSED}. Use another copy"

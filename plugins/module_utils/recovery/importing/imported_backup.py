@@ -14,42 +14,23 @@ import typing as t
 import zlib
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files, meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    ConfigError,
-    CorruptionError,
-    FormatError,
-    Playbook,
-    Remedy,
-    ServiceError,
-    StorageError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    backup_manifest,
-    checkpoints,
-    data_directory,
-    disk,
-    emptiness,
-    history_marker,
-    index_tables,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup, BackupName
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import ORIGINAL_HISTORY
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import records
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_second
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, locations
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import mounts, node_copy, store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.importing import foreign_copy
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.importing.foreign_copy import (
-    REFUSED,
-    IntactLog,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import node_upload
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.pieces import cut_chunk
+from ...common import data_files, meter
+from ...common.errors import ConfigError, CorruptionError, FormatError, Playbook, Remedy, ServiceError, StorageError
+from ...common.space import format_byte_size
+from ...database import backup_manifest, checkpoints, data_directory, disk, emptiness, history_marker, index_tables
+from ...database.backup_manifest import Backup, BackupName
+from ...database.chunk_files import Chunk
+from ...database.file_key import FileKey
+from ...database.lineage import ORIGINAL_HISTORY
+from ...database.log import records
+from ...database.log.points import format_second
+from ...database.move_aside import DB
+from ...host.files import atomic, locations
+from ..backup import mounts, node_copy, store
+from ..repository import node_upload
+from ..restore.staging.pieces import cut_chunk
+from . import foreign_copy
+from .foreign_copy import REFUSED, IntactLog
 
 _SAMPLED_RECORDS = 1000
 

@@ -10,8 +10,8 @@ import typing as t
 import zoneinfo
 from datetime import datetime, timezone
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
+from ...common.errors import ConfigError
+from ...host import programs
 
 if t.TYPE_CHECKING:
     from datetime import tzinfo

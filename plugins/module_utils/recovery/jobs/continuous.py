@@ -19,47 +19,29 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import members, query
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files, explanations
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    EventStoreError,
-    FormatError,
-    Playbook,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep, tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import read_duration
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import drop_suffix
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    checkpoints,
-    chunk_files,
-    emptiness,
-    history_marker,
-    unmanaged,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import refuse_log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.lookup import CONTESTED
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results, timers, units
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.settings import has_single_node
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
-    continuous_note,
-    node_upload,
-    shipper,
-    standing,
-    storage,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.held_chunks import MOST, HeldChunks
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.sender import Sender
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.shipper import Shipper
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.standing import Defect, OwnLog
+from ...cluster.gossip import members, query
+from ...common import data_files, explanations
+from ...common.errors import EventStoreError, FormatError, Playbook, Remedy, ServiceError
+from ...common.http import sweep, tls
+from ...common.quantities import read_duration
+from ...common.versions import drop_suffix
+from ...database import checkpoints, chunk_files, emptiness, history_marker, unmanaged
+from ...database.findings import refuse_log
+from ...database.log.reader import Log
+from ...host import procfs
+from ..backup.lookup import CONTESTED
+from ..repository import continuous_note, node_upload, shipper, standing, storage
+from ..repository.held_chunks import MOST, HeldChunks
+from ..repository.sender import Sender
+from ..repository.shipper import Shipper
+from ..repository.standing import Defect, OwnLog
+from . import results, timers, units
+from .settings import has_single_node
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Cluster
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.settings import JobNode, JobSettings
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
+    from ...config.plan_types import Cluster
+    from ..repository.segments import Segment
+    from .settings import JobNode, JobSettings
 
 
 # A scavenge rewrites the chunk that its point has completed within seconds, so a new chunk is looked for so often.

@@ -12,24 +12,16 @@ import os
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import read_duration
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import commands
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import (
-    calendar,
-    mismatches,
-    results,
-    timers,
-    units,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
-    settings as repository_settings,
-)
+from ...common import explanations
+from ...common.data_files import WRITER
+from ...common.errors import StorageError
+from ...common.quantities import read_duration
+from ..backup import commands
+from ..repository import settings as repository_settings
+from . import calendar, mismatches, results, timers, units
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.settings import JobSettings
+    from .settings import JobSettings
 
 LATE_S = 300.0  # beyond the interval of the continuous backup
 # So long may a job wait for an election or a restart. A node with a large log needs many minutes to start.

@@ -7,18 +7,12 @@ from __future__ import annotations
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy, Shell
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import (
-    calendar,
-    results,
-    settings,
-    timers,
-    units,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from ...common.errors import Playbook, Problem, Remedy, Shell
+from ...service.providers import systemd
+from . import calendar, results, settings, timers, units
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.timers import Unit
+    from .timers import Unit
 
 _DEPLOY = Remedy("To set up the jobs as in the inventory", Playbook("site"))
 # A job that a reboot or summer time has delayed starts within an hour.

@@ -13,32 +13,26 @@ import typing as t
 from dataclasses import dataclass
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    CorruptionError,
-    GossipError,
-    StorageError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker, move_aside
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import source_node, store, trial_start
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import drill
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting.stored_copy import Work
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import node_upload, verification
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_task
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_logs import LIST_BACKUPS
+from ...common import server_traits
+from ...common.errors import CorruptionError, GossipError, StorageError
+from ...common.untrusted_input import make_printable
+from ...database import history_marker, move_aside
+from ...host.files import state_files
+from ..backup import source_node, store, trial_start
+from ..exporting import drill
+from ..exporting.stored_copy import Work
+from ..repository import node_upload, verification
+from ..repository.log_name import LogName
+from ..repository.survey import Survey
+from ..restore.stored import stored_task
+from ..restore.stored.stored_logs import LIST_BACKUPS
+from . import results
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.settings import JobSettings
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_reader import (
-        StoredReader,
-    )
+    from ...cluster.gossip.types import ClusterFacts
+    from ..repository.storage import Repository
+    from ..restore.stored.stored_reader import StoredReader
+    from .settings import JobSettings
 
 
 @dataclass

@@ -13,37 +13,16 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    FormatError,
-    Playbook,
-    Problem,
-    Remedy,
-    Shell,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import (
-    make_printable,
-    parse_json,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import LAST_BACKUP, NOTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import (
-    FAILED_PROOF,
-    LAST_PROOF,
-    LAST_SENT,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, state_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.units import (
-    BACKUP,
-    CONTINUOUS,
-    HEARTBEAT,
-    JOBS,
-    PROOF,
-    RESUME,
-    SEND,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import continuous_note
+from ...common.errors import FormatError, Playbook, Problem, Remedy, Shell
+from ...common.untrusted_input import make_printable, parse_json
+from ...database import data_directory
+from ...database.data_directory import LAST_BACKUP, NOTES
+from ...database.move_aside import FAILED_PROOF, LAST_PROOF, LAST_SENT
+from ...host import procfs
+from ...host.files import atomic, state_files
+from ..backup import store
+from ..repository import continuous_note
+from .units import BACKUP, CONTINUOUS, HEARTBEAT, JOBS, PROOF, RESUME, SEND
 
 LAST_DRILL = f"{NOTES}drill"
 RESULT = f"{NOTES}run-"

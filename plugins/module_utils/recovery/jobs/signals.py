@@ -16,13 +16,13 @@ import socket
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ...common.wait import wait_until
+from ...host import procfs
 
 if t.TYPE_CHECKING:
     import ssl
 
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
+    from ...common.endpoint import Endpoint
 
 # Next to the ports of claims, which service/stopping/claim.py explains.
 _FIRST = 560 if os.geteuid() == 0 else 62000

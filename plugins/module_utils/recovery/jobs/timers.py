@@ -10,10 +10,10 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, state_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from ...common.errors import ServiceError
+from ...host import programs
+from ...host.files import atomic, state_files
+from ...service.providers import systemd
 
 # A persistent timer that is started counts from the time of its file here, and runs at once if it has missed a run.
 STAMPS = Path("/var/lib/systemd/timers")

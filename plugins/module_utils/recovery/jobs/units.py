@@ -8,8 +8,8 @@ import re
 import typing as t
 from pathlib import PurePosixPath
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.systemd import MARK
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.unit_files import quote_command
+from ...service.providers.systemd import MARK
+from ...service.providers.unit_files import quote_command
 
 BACKUP, SEND, SCAVENGE, CERTIFICATES, VERIFY = _SINGLE_RUNS = ("backup", "send", "scavenge", "certificates", "verify")
 # It runs all the time. Its schedule is the interval of its uploads, and its timer only starts it.

@@ -9,30 +9,19 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    CorruptionError,
-    FormatError,
-    Playbook,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import LAST_SENT
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import (
-    commands,
-    mounts,
-    node_copy,
-    store,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.results import is_of_database
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import node_upload
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.standing import ForeignRepository
+from ...common import explanations
+from ...common.errors import CorruptionError, FormatError, Playbook, Remedy, ServiceError
+from ...common.sentences import join_names
+from ...database import backup_manifest
+from ...database.move_aside import LAST_SENT
+from ...host.files import state_files
+from ..backup import commands, mounts, node_copy, store
+from ..repository import node_upload
+from ..repository.standing import ForeignRepository
+from .results import is_of_database
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.settings import JobSettings
+    from .settings import JobSettings
 
 _NAME_BYTES = 256
 _ALREADY_SENT = "already sent"

@@ -12,39 +12,23 @@ import contextlib
 import enum
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    Playbook,
-    Problem,
-    Remedy,
-    join_list,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import build_settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.clients import (
-    CONNECT,
-    Access,
-    format_connection,
-    format_tcp_connection,
-    read_access,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import catalog, clients
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import ACCEPT
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.clients import Client
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import client_settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.client_settings import (
-    ClientSettings,
-)
+from ...common import server_traits
+from ...common.endpoint import Endpoint
+from ...common.errors import Again, Playbook, Problem, Remedy, join_list
+from ...common.untrusted_input import make_printable
+from ...config.settings import build_settings
+from ...deploy.plan.clients import CONNECT, Access, format_connection, format_tcp_connection, read_access
+from ...deploy.upgrade.obstacles import catalog, clients
+from ...deploy.upgrade.obstacles.assessment import ACCEPT
+from ...deploy.upgrade.obstacles.clients import Client
+from ...host.coordination import ModuleFailed
+from . import client_settings
+from .client_settings import ClientSettings
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.node_checks import (
-        NodeAnswers,
-    )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Hosts, Node
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import Situation
+    from ...deploy.upgrade.obstacles.node_checks import NodeAnswers
+    from .hosts import Hosts, Node
+    from .situation import Situation
 
 CLIENTS = "migration-clients"
 # Findings of an upgrade whose advice ignores the options of the new nodes. This file says what applies instead.

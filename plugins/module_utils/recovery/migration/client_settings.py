@@ -8,14 +8,14 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates.checks import is_valid_for
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates.sets import Certificates
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import CLIENT_TCP_PORT
+from ...config import settings
+from ...config.certificates.checks import is_valid_for
+from ...config.certificates.sets import Certificates
+from ...deploy.plan.server import CLIENT_TCP_PORT
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.trial_start import Software
+    from ...config.plan_types import Plan
+    from ..backup.trial_start import Software
 
 
 class ClientSettings(t.NamedTuple):

@@ -12,13 +12,10 @@ import contextlib
 import typing as t
 import urllib.parse
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import projections
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import (
-    make_printable,
-    parse_json,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Answer
+from ...cluster.admin import projections
+from ...common.errors import FormatError
+from ...common.untrusted_input import make_printable, parse_json
+from .hosts import Answer
 
 USERS, GROUPS, PROJECTIONS = "/users/", "/subscriptions", "/projections/all-non-transient"
 _DECIDED = (200, 404, 410)  # the stream exists, does not exist, or was deleted for good

@@ -11,20 +11,11 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import record, refusals
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.consumers import warn_of_checkpoints
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.receiver import Usage
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import (
-    IN_USE,
-    INVALID,
-    UNCHANGED,
-    UNFINISHED,
-    Cluster,
-    Rollback,
-    Situation,
-    Wish,
-)
+from ...common.errors import Playbook, Problem, Remedy
+from . import record, refusals
+from .consumers import warn_of_checkpoints
+from .receiver import Usage
+from .situation import IN_USE, INVALID, UNCHANGED, UNFINISHED, Cluster, Rollback, Situation, Wish
 
 _CHECKS = ("greet", "try_stop", "check_way_back")
 PREPARE = ("hold", "clear", "copy", "spread", "index", "try_new", "rehearse")

@@ -11,12 +11,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import HEADER_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import (
-    ChunkFile,
-    Listing,
-    Part,
-)
+from ...database.identity import HEADER_BYTES
+from .listing import ChunkFile, Listing, Part
 
 # An election replaces only the end of a log. After so many chunks that differ, it is another log.
 _COMPARED_CHUNKS = 3

@@ -7,15 +7,15 @@ from __future__ import annotations
 import statistics
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.meter import format_duration
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import build_settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.node_copy import RESERVE_BYTES
+from ...common import server_traits
+from ...common.meter import format_duration
+from ...common.space import format_byte_size
+from ...config.settings import build_settings
+from ..backup.node_copy import RESERVE_BYTES
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.trial_start import Software
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import Listing
+    from ..backup.trial_start import Software
+    from .listing import Listing
 
 _LOG_BYTES_PER_INDEX_BYTE = 5  # of the secondary indexes, measured on 26.0.3 with small events
 # From tests/bench/migrate.py. The tasks of the outage take as long as so many calls to a host. The rest is spent

@@ -6,37 +6,15 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Playbook,
-    Problem,
-    Remedy,
-    end_sentence,
-    format_problem_lines,
-    join_list,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.meter import format_duration
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import VARIABLE as GROUP
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import ACCEPT
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import step_notes
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import NEW, OLD, Hosts
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import (
-    BACK,
-    OLD_EVENTS,
-    UNFINISHED,
-    Cluster,
-    Failure,
-    Rollback,
-    Situation,
-    Wish,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.steps import (
-    STEPS,
-    Kind,
-    Progress,
-    can_leave_out,
-    format_failures,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import MIGRATE
+from ...common.errors import Playbook, Problem, Remedy, end_sentence, format_problem_lines, join_list
+from ...common.meter import format_duration
+from ...deploy.plan.group import VARIABLE as GROUP
+from ...deploy.upgrade.obstacles.assessment import ACCEPT
+from ...service.starting.holds import MIGRATE
+from . import step_notes
+from .hosts import NEW, OLD, Hosts
+from .situation import BACK, OLD_EVENTS, UNFINISHED, Cluster, Failure, Rollback, Situation, Wish
+from .steps import STEPS, Kind, Progress, can_leave_out, format_failures
 
 ROLLED_BACK = "migration-rolled-back"
 

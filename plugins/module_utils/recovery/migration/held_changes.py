@@ -6,33 +6,20 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import GossipFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    Playbook,
-    Problem,
-    ProblemFacts,
-    Remedy,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import (
-    CONFIG,
-    DIRECTORY,
-    DROPPED,
-    LEAVING,
-    NAME,
-    ROLE,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import HostStates
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import index_seen_nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import check_all_machines
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.changes import find_changes
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.checks import check_record
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import index_own_nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import record
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.progress import Side
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+from ...cluster.gossip.types import GossipFacts
+from ...common.errors import Again, Playbook, Problem, ProblemFacts, Remedy
+from ...common.playbooks.table import CONFIG, DIRECTORY, DROPPED, LEAVING, NAME, ROLE
+from ...config.options import option_set
+from ...config.plan_types import Plan
+from ...config.state_types import HostStates
+from ...database.identity import index_seen_nodes
+from ...deploy.checks.all_machines import check_all_machines
+from ...deploy.deployed.changes import find_changes
+from ...deploy.deployed.checks import check_record
+from ...deploy.deployed.types import index_own_nodes
+from ...service.starting import holds
+from . import record
+from .progress import Side
 
 INVALID = "migration-invalid"
 # These would part a node from its copy, its hold or its record, or change which nodes are a majority.

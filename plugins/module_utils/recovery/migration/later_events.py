@@ -6,17 +6,12 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import emptiness
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import HEADER_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import records
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import (
-    Files,
-    Listing,
-    Part,
-    read_listing,
-)
+from ...common import meter
+from ...common.errors import FormatError
+from ...database import emptiness
+from ...database.identity import HEADER_BYTES
+from ...database.log import records
+from .listing import Files, Listing, Part, read_listing
 
 LONGEST_BYTES = 1024**3  # if more has been written, the count is unknown
 _BLOCK_BYTES, _EPOCH_BYTES = 4 * 1024 * 1024, 4096

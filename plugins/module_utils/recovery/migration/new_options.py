@@ -6,27 +6,16 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    Playbook,
-    Problem,
-    Remedy,
-    join_list,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import CHUNK_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.gate import list_names
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.configuration import OBEYS_CHUNK_SIZE
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import ACCEPT
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import (
-    UNCHANGED,
-    Cluster,
-    Situation,
-    Wish,
-)
+from ...common import server_traits
+from ...common.errors import Again, Playbook, Problem, Remedy, join_list
+from ...common.space import CHUNK_BYTES
+from ...database.gate import list_names
+from ...deploy.upgrade.configuration import OBEYS_CHUNK_SIZE
+from ...deploy.upgrade.obstacles.assessment import ACCEPT
+from .situation import UNCHANGED, Cluster, Situation, Wish
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import Listing
+    from .listing import Listing
 
 PROJECTIONS = "migration-projections"
 # No restart is needed, because the migration stops the new nodes anyway.

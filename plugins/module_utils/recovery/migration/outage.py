@@ -9,54 +9,28 @@ import functools
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import projection_commands
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    EventStoreError,
-    Playbook,
-    Problem,
-    Remedy,
-    ServiceError,
-    join_list,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.meter import format_duration
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.gate import list_names
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import VARIABLE as GROUP
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import catalog
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import (
-    ACCEPT,
-    assess,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import (
-    applications,
-    decision,
-    failure_report,
-    listing,
-    record,
-    refusals,
-    situation,
-    step_notes,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.copying import Copier
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import (
-    NEW,
-    OLD,
-    Node,
-    Request,
-    Source,
-    SourceChanged,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.later_events import Fork
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import Listing
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.new_options import PROJECTIONS
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.shared_work import SharedWork
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import BACK
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.steps import Refusal
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.readiness import explain_opening
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import MIGRATE
+from ...cluster.admin import projection_commands
+from ...common.errors import EventStoreError, Playbook, Problem, Remedy, ServiceError, join_list
+from ...common.meter import format_duration
+from ...common.untrusted_input import parse_json
+from ...common.wait import wait_until
+from ...database.gate import list_names
+from ...deploy.plan.group import VARIABLE as GROUP
+from ...deploy.upgrade.obstacles import catalog
+from ...deploy.upgrade.obstacles.assessment import ACCEPT, assess
+from ...host import activity
+from ...host.coordination import ModuleFailed
+from ...service.running.readiness import explain_opening
+from ...service.starting.holds import MIGRATE
+from . import applications, decision, failure_report, listing, record, refusals, situation, step_notes
+from .copying import Copier
+from .hosts import NEW, OLD, Node, Request, Source, SourceChanged
+from .later_events import Fork
+from .listing import Listing
+from .new_options import PROJECTIONS
+from .shared_work import SharedWork
+from .situation import BACK
+from .steps import Refusal
 
 _BLIND_WAITS = 30  # for old nodes whose work cannot be measured, which makes an hour
 WORK_S = 30.0  # for an old node to show that it still works on opening its database

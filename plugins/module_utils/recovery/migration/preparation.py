@@ -8,8 +8,8 @@ import math
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+from ...common import server_traits
+from ...common.errors import (
     Again,
     CorruptionError,
     EventStoreError,
@@ -20,42 +20,23 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     format_problem_lines,
     join_list,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.meter import format_duration
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.gate import list_names
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import catalog
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import (
-    ACCEPT,
-    Assessment,
-    assess,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import (
-    applications,
-    comparison,
-    estimates,
-    new_options,
-    record,
-    refusals,
-    situation,
-    step_notes,
-    trial,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.comparison import Catalog
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.copying import Copier
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import (
-    OLD,
-    Node,
-    Source,
-    SourceChanged,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import Listing
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.receiver import Usage
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.shared_work import SharedWork
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import UNCHANGED
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.steps import Refusal
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import MIGRATE
+from ...common.meter import format_duration
+from ...common.space import format_byte_size
+from ...common.wait import wait_until
+from ...database.gate import list_names
+from ...deploy.upgrade.obstacles import catalog
+from ...deploy.upgrade.obstacles.assessment import ACCEPT, Assessment, assess
+from ...host.coordination import ModuleFailed
+from ...service.starting.holds import MIGRATE
+from . import applications, comparison, estimates, new_options, record, refusals, situation, step_notes, trial
+from .comparison import Catalog
+from .copying import Copier
+from .hosts import OLD, Node, Source, SourceChanged
+from .listing import Listing
+from .receiver import Usage
+from .shared_work import SharedWork
+from .situation import UNCHANGED
+from .steps import Refusal
 
 DIFFERS = "migration-differs"
 # Findings of an upgrade that a migration avoids: it stops the projections, and opens only a copy.

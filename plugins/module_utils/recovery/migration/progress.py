@@ -6,13 +6,13 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import record
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+from ...common.errors import Playbook, Problem, Remedy
+from ...service.starting import holds
+from . import record
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import GossipFacts
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import NodeState
+    from ...cluster.gossip.types import GossipFacts
+    from ...config.state_types import NodeState
 
 HELD_NODE_RUNS = "held-node-runs"
 # What the nodes of a held cluster show, although nothing is wrong with them.

@@ -8,9 +8,9 @@ import json
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import notes
+from ...common.errors import FormatError, ServiceError
+from ...common.untrusted_input import parse_json
+from ...host.files import notes
 
 SUFFIX, FORMAT = ".migration", 1
 COPYING = "copying"  # the node is held, and has a copy that the next run may change

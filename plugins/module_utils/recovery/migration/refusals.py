@@ -6,19 +6,13 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    Playbook,
-    Problem,
-    Remedy,
-    format_problem_lines,
-    join_list,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import ACCEPT
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import record
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.consumers import warn_of_checkpoints
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.receiver import Usage
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import (
+from ...common.errors import Again, Playbook, Problem, Remedy, format_problem_lines, join_list
+from ...deploy.upgrade.obstacles.assessment import ACCEPT
+from ...service.starting.holds import HELD, MIGRATE, Migration
+from . import record
+from .consumers import warn_of_checkpoints
+from .receiver import Usage
+from .situation import (
     BACK,
     HAS_EVENTS,
     IN_USE,
@@ -31,7 +25,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migrat
     Situation,
     Wish,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import HELD, MIGRATE, Migration
 
 UNACKNOWLEDGED_BYTES = 16 * 1024 * 1024
 

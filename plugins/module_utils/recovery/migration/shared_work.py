@@ -7,39 +7,20 @@ from __future__ import annotations
 import typing as t
 import urllib.parse
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import projection_commands
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    EventStoreError,
-    Problem,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.log_checks import (
-    LogScan,
-    scan_log,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import (
-    comparison,
-    refusals,
-    situation,
-    step_notes,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.comparison import Catalog
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import (
-    OLD,
-    Answer,
-    Hosts,
-    Node,
-    Request,
-    Source,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.receiver import Usage
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.steps import Progress, Refusal
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import MIGRATE
+from ...cluster.admin import projection_commands
+from ...common.errors import EventStoreError, Problem, ServiceError
+from ...deploy.upgrade.obstacles.log_checks import LogScan, scan_log
+from ...host.coordination import ModuleFailed
+from ...service.starting.holds import MIGRATE
+from . import comparison, refusals, situation, step_notes
+from .comparison import Catalog
+from .hosts import OLD, Answer, Hosts, Node, Request, Source
+from .receiver import Usage
+from .steps import Progress, Refusal
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.projections import Found
-    from ansible_collections.eventstore.cluster.plugins.module_utils.host.calls import P, R
+    from ...cluster.admin.projections import Found
+    from ...host.calls import P, R
 
 
 class SharedWork:

@@ -6,12 +6,12 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.quorum import quorum
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import record
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Gossip, Node
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.receiver import Usage
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import MIGRATE
+from ...common.errors import Playbook, Problem
+from ...common.quorum import quorum
+from ...service.starting.holds import MIGRATE
+from . import record
+from .hosts import Gossip, Node
+from .receiver import Usage
 
 BACK = "migrate_back"
 INVALID, HAS_EVENTS, UNFINISHED = "migration-invalid", "migration-has-events", "migration-unfinished"

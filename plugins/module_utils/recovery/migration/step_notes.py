@@ -10,16 +10,16 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import Listing
+from .listing import Listing
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.applications import Applications
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.comparison import Catalog
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.estimates import Timing
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.later_events import Fork
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.receiver import Survey, Usage
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import Failure
+    from ...common.errors import Problem
+    from .applications import Applications
+    from .comparison import Catalog
+    from .estimates import Timing
+    from .later_events import Fork
+    from .receiver import Survey, Usage
+    from .situation import Failure
 
 T = t.TypeVar("T")
 

@@ -13,28 +13,17 @@ import enum
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    EventStoreError,
-    Problem,
-    ServiceError,
-    end_sentence,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import decision, record, step_notes
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import NEW, OLD, Node, Stalled
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import (
-    Cluster,
-    Failure,
-    Rollback,
-    Situation,
-    Wish,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import HELD, HOLD_LOST
+from ...common.errors import EventStoreError, Problem, ServiceError, end_sentence
+from ...common.wait import wait_until
+from ...host.coordination import ModuleFailed
+from ...service.starting.holds import HELD, HOLD_LOST
+from . import decision, record, step_notes
+from .hosts import NEW, OLD, Node, Stalled
+from .situation import Cluster, Failure, Rollback, Situation, Wish
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.step_notes import Note, T
+    from ...host.coordination import RunState
+    from .step_notes import Note, T
 
 FIRST, FIRST_OLD, FIRST_NEW = "first", "first old", "first new"
 SILENCE_S = 120.0  # for so long after a failure, a rollback waits for hosts that it needs

@@ -19,19 +19,14 @@ from __future__ import annotations
 import contextlib
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    checkpoints,
-    data_directory,
-    gate,
-    index_tables,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.structure import STREAM_FILTER
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import COMMIT, COMMITTED, PREPARE
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, state_files
+from ...common import meter
+from ...common.errors import FormatError
+from ...common.wait import wait_until
+from ...database import checkpoints, data_directory, gate, index_tables
+from ...database.integrity.structure import STREAM_FILTER
+from ...database.log.reader import Log
+from ...database.log.records import COMMIT, COMMITTED, PREPARE
+from ...host.files import atomic, state_files
 
 # For as many streams, 26.0.3 builds the filter in 2.8 s, which is only 1 s more than it needs to load a saved one.
 LARGE_INDEX_ENTRIES = 500_000

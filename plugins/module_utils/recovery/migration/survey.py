@@ -7,26 +7,16 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    Playbook,
-    Problem,
-    ProblemFacts,
-    Remedy,
-    name_machine,
-    read_problem,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_newer
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import DeployedServer, HostState
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import VARIABLE as GROUP
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Node
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.refusals import (
-    report_other_migration,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import INVALID, UNCHANGED
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+from ...common import server_traits
+from ...common.errors import Again, Playbook, Problem, ProblemFacts, Remedy, name_machine, read_problem
+from ...common.versions import is_newer
+from ...config.plan_types import Plan
+from ...config.state_types import DeployedServer, HostState
+from ...deploy.plan.group import VARIABLE as GROUP
+from ...service.starting import holds
+from .hosts import Node
+from .refusals import report_other_migration
+from .situation import INVALID, UNCHANGED
 
 SOURCE = "eventstore_migrate_from"
 # With these, a node runs that a stop of the planned services would not end, or that would lose its events by it.

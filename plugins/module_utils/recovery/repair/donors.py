@@ -11,14 +11,14 @@ from __future__ import annotations
 import itertools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.explanations import explain
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import UNKNOWN, Chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Kind
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import EpochStart, History, Lineage
+from ...common.explanations import explain
+from ...database.chunk_files import UNKNOWN, Chunk
+from ...database.findings import Kind
+from ...database.lineage import EpochStart, History, Lineage
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.structure import IndexFile
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.types import Copy
+    from ...database.integrity.structure import IndexFile
+    from .types import Copy
 
 
 class Donor(t.NamedTuple):

@@ -11,39 +11,26 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files, meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    chunk_files,
-    data_directory,
-    history_marker,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import GUID, UNKNOWN, Chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import DataDirectory
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Kind, suppress_faults
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import HEADER_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import (
-    background,
-    last_verification,
-    scanner,
-    tail,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.checksums import Md5Check
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.structure import (
-    IndexFile,
-    Survey,
-    survey,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.verifying_read import read_blocks
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import UNKNOWN_HISTORY
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.chunks import open_chunk, read_chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import DATA, Record
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX, DataDirectories
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair import donors
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.types import Copy, list_chunk_numbers
+from ...common import data_files, meter
+from ...common.errors import EventStoreError, FormatError
+from ...database import chunk_files, data_directory, history_marker
+from ...database.chunk_files import GUID, UNKNOWN, Chunk
+from ...database.data_directory import DataDirectory
+from ...database.disk import LOCAL
+from ...database.findings import Kind, suppress_faults
+from ...database.identity import HEADER_BYTES
+from ...database.integrity import background, last_verification, scanner, tail
+from ...database.integrity.checksums import Md5Check
+from ...database.integrity.structure import IndexFile, Survey, survey
+from ...database.integrity.verifying_read import read_blocks
+from ...database.lineage import UNKNOWN_HISTORY
+from ...database.log.chunks import open_chunk, read_chunk
+from ...database.log.points import format_time
+from ...database.log.records import DATA, Record
+from ...database.move_aside import DB, INDEX, DataDirectories
+from ..backup import store
+from . import donors
+from .types import Copy, list_chunk_numbers
 
 # Once a corrupt file is known, the repair does not wait for hours of reading. verify_data checks the rest.
 SCAN_S = 30.0

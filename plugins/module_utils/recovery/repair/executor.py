@@ -10,56 +10,27 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    SEE_STATUS,
-    Again,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    checkpoints,
-    chunk_files,
-    data_directory,
-    disk,
-    exchange,
-    index_rewind,
-    scavenge_note,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import CHASER, EPOCH, TRUNCATE
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import DataDirectory
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Kind, suppress_faults
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import (
-    last_verification,
-    scanner,
-    tail,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.structure import (
-    IndexFile,
-    Survey,
-    survey,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.chunks import read_chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import REDACTED, Record
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX, DataDirectories
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.planner import (
-    SCAVENGE_STATE,
-    STREAM_FILTER_DIRECTORY,
-    refuse,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.types import (
-    Plan,
-    Safety,
-    list_chunk_numbers,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import pieces
+from ...common import data_files
+from ...common.errors import SEE_STATUS, Again, Remedy, ServiceError
+from ...common.space import format_byte_size
+from ...database import checkpoints, chunk_files, data_directory, disk, exchange, index_rewind, scavenge_note
+from ...database.checkpoints import CHASER, EPOCH, TRUNCATE
+from ...database.chunk_files import Chunk
+from ...database.data_directory import DataDirectory
+from ...database.disk import LOCAL
+from ...database.file_key import FileKey
+from ...database.findings import Kind, suppress_faults
+from ...database.integrity import last_verification, scanner, tail
+from ...database.integrity.structure import IndexFile, Survey, survey
+from ...database.log.chunks import read_chunk
+from ...database.log.reader import Log
+from ...database.log.records import REDACTED, Record
+from ...database.move_aside import DB, INDEX, DataDirectories
+from ...host.files import atomic
+from ..backup import node_copy
+from ..restore.staging import pieces
+from .planner import SCAVENGE_STATE, STREAM_FILTER_DIRECTORY, refuse
+from .types import Plan, Safety, list_chunk_numbers
 
 PURPOSE = "repair"
 

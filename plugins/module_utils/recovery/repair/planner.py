@@ -6,38 +6,18 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    Playbook,
-    Problem,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.explanations import explain
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import UNKNOWN, Chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding, Kind
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.structure import (
-    STREAM_FILTER,
-    IndexFile,
-    must_be_equal,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair import donors
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.types import (
-    Action,
-    Copy,
-    Plan,
-    Safety,
-    Step,
-    Transfer,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import (
-    advise_refill,
-    report_corrupt_leader,
-)
+from ...common import data_files
+from ...common.errors import Again, Playbook, Problem, Remedy, ServiceError
+from ...common.explanations import explain
+from ...database import chunk_files
+from ...database.chunk_files import UNKNOWN, Chunk
+from ...database.file_key import FileKey
+from ...database.findings import Finding, Kind
+from ...database.integrity.structure import STREAM_FILTER, IndexFile, must_be_equal
+from ...database.move_aside import DB, INDEX
+from ...service.starting.conditions import advise_refill, report_corrupt_leader
+from . import donors
+from .types import Action, Copy, Plan, Safety, Step, Transfer
 
 SCAVENGE_STATE, STREAM_FILTER_DIRECTORY = FileKey(INDEX, "scavenging"), FileKey(INDEX, "stream-existence")
 # A repair takes whole chunks from backups. A later chunk is only in the segments, which latest includes and a name not.

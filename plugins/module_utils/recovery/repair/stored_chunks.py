@@ -10,17 +10,17 @@ import tempfile
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files, gate
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair import examination
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.types import list_chunk_numbers
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import download, storage
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import Manifest
+from ...database import chunk_files, gate
+from ...database.file_key import FileKey
+from ...database.move_aside import DB
+from ..backup import node_copy, store
+from ..repository import download, storage
+from ..repository.manifest import Manifest
+from . import examination
+from .types import list_chunk_numbers
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.types import Copy
+    from .types import Copy
 
 _MOST_VERSIONS = 3  # of the same chunks, as backups from before and after a scavenge have them
 

@@ -10,30 +10,17 @@ import typing as t
 from dataclasses import dataclass
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    SEE_STATUS,
-    EventStoreError,
-    ServiceError,
-    is_damage,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory, exchange
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import (
-    DB,
-    DataDirectories,
-    locate_data_directories,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair import (
-    examination,
-    executor,
-    stored_chunks,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.types import Copy, Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings, storage
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import diagnosis
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import planned
+from ...common.errors import SEE_STATUS, EventStoreError, ServiceError, is_damage
+from ...database import data_directory, exchange
+from ...database.disk import LOCAL
+from ...database.move_aside import DB, DataDirectories, locate_data_directories
+from ...service.running import diagnosis
+from ...service.starting import holds
+from ...service.units import planned
+from ..backup import store
+from ..repository import settings, storage
+from . import examination, executor, stored_chunks
+from .types import Copy, Plan
 
 BUSY = "a restore or another repair of this node is in progress"
 

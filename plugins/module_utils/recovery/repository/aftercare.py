@@ -7,13 +7,13 @@ from __future__ import annotations
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError, StorageError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import emptiness, history_marker
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import expiry, standing
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
+from ...common.errors import ServiceError, StorageError
+from ...database import emptiness, history_marker
+from . import expiry, standing
+from .survey import Survey
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
+    from .storage import Repository
 
 
 def run(repository: Repository, db: Path, version: str = "") -> list[str]:

@@ -13,7 +13,7 @@ import os
 import typing as t
 from concurrent.futures import ThreadPoolExecutor
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.links import open_file
+from ...host.files.links import open_file
 
 if t.TYPE_CHECKING:
     from pathlib import Path

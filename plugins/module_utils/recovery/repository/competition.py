@@ -19,15 +19,15 @@ import dataclasses
 import json
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import read_time
+from ...common.errors import FormatError
+from ...common.untrusted_input import parse_json
+from ...database.backup_manifest import BackupName
+from ...database.lineage import History
+from ...database.log.points import read_time
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import Manifest
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
+    from .manifest import Manifest
+    from .segments import Segment
 
 GIVEN_UP = -1  # as the beginning of a history, this ranks below every other
 _ANY = "*"

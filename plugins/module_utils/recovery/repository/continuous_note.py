@@ -11,8 +11,8 @@ import os
 import time
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import NOTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
+from ...database.data_directory import NOTES
+from ...host.files import state_files
 
 NAME = f"{NOTES}uploaded"
 

@@ -14,16 +14,16 @@ import tempfile
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError, blame_file
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import contents, gate
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import arrivals, layout
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import STORAGE
+from ...common import meter
+from ...common.errors import StorageError, blame_file
+from ...database import contents, gate
+from . import arrivals, layout
+from .settings import STORAGE
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.layout import Copy
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import Manifest
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
+    from .layout import Copy
+    from .manifest import Manifest
+    from .storage import Repository
 
 # One rclone process gets this much, so an interruption loses no more.
 BATCH_BYTES = 2 * 1024**3

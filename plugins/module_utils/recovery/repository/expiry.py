@@ -14,25 +14,18 @@ import typing as t
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, StorageError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
-    expiry_plan,
-    layout,
-    segments,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import Claim
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.inventory import (
-    Inventory,
-    read_inventory,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import make_scratch
+from ...common import explanations
+from ...common.errors import FormatError, StorageError
+from ...common.untrusted_input import parse_json
+from ...database.lineage import History
+from ...host.files import atomic
+from . import expiry_plan, layout, segments
+from .competition import Claim
+from .inventory import Inventory, read_inventory
+from .rclone import make_scratch
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
+    from .storage import Repository
 
 # Ends the note of an expiry. A note without it may still be in the writing.
 _LAST_LINE = "end"

@@ -12,17 +12,14 @@ import statistics
 import typing as t
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, read_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.retention import is_replaced
+from ...database.backup_manifest import BackupName
+from ...database.lineage import History
+from ...database.log.points import SECOND, read_time
+from ..backup.retention import is_replaced
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.inventory import (
-        Inventory,
-        StoredBackup,
-    )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
+    from .inventory import Inventory, StoredBackup
+    from .segments import Segment
 
 DAY = 86400 * SECOND
 # An upload is taken for dead after so many later backups, if one of them is a day old.

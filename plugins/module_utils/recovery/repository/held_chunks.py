@@ -15,14 +15,14 @@ import threading
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import records
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.chunks import read_chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.links import OWN_DESCRIPTORS, open_file
+from ...common.errors import FormatError
+from ...database import chunk_files
+from ...database.log import records
+from ...database.log.chunks import read_chunk
+from ...host.files.links import OWN_DESCRIPTORS, open_file
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segment_cutter import Branch
+    from .segment_cutter import Branch
 
 MOST = 12  # each one keeps its disk space after a scavenge
 

@@ -11,28 +11,11 @@ import typing as t
 from dataclasses import replace
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Playbook,
-    Remedy,
-    StorageError,
-    end_sentence,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import mounts
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
-    layout,
-    rclone,
-    rclone_setup,
-    storage,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import (
-    ENVIRONMENT,
-    LOCATION,
-    NEW_REPOSITORY,
-    STORAGE,
-    Settings,
-    load,
-)
+from ...common.errors import Playbook, Remedy, StorageError, end_sentence
+from ...host.files import atomic
+from ..backup import mounts
+from . import layout, rclone, rclone_setup, storage
+from .settings import ENVIRONMENT, LOCATION, NEW_REPOSITORY, STORAGE, Settings, load
 
 _MODE = 0o600
 

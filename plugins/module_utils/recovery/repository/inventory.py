@@ -8,18 +8,12 @@ import sys
 import typing as t
 from dataclasses import dataclass, field, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import (
-    Manifest,
-    make_sort_key,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import (
-    Repository,
-    Unreadable,
-)
+from .manifest import Manifest, make_sort_key
+from .storage import Repository, Unreadable
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.layout import Copy
+    from ...database.backup_manifest import Backup
+    from .layout import Copy
 
 
 class StoredBackup(t.NamedTuple):

@@ -15,11 +15,11 @@ import re
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import File
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
+from ...common.errors import FormatError
+from ...common.untrusted_input import parse_json
+from ...database import backup_manifest
+from ...database.disk import File
+from ...database.lineage import History
 
 NO_FINGERPRINT = "-"
 _ENDS_BYTES = 128

@@ -7,10 +7,10 @@ from __future__ import annotations
 import contextlib
 import json
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, StorageError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import layout
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import Rclone, make_scratch
+from ...common.errors import FormatError, StorageError
+from ...common.untrusted_input import parse_json
+from . import layout
+from .rclone import Rclone, make_scratch
 
 # How a file that rclone has encrypted begins, and by how many bytes a small one grows.
 _MAGIC, _ADDED_BYTES = b"RCLONE\0\0", 48

@@ -10,15 +10,11 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import HEAD_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    ConfigError,
-    FormatError,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+from ...common import explanations
+from ...common.data_files import HEAD_BYTES
+from ...common.errors import ConfigError, FormatError, ServiceError
+from ...common.wait import wait_until
+from ...database import (
     backup_manifest,
     contents,
     data_directory,
@@ -29,26 +25,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     move_aside,
     unmanaged,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import CHUNK
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import LAST_BACKUP
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import (
-    ORIGINAL_HISTORY,
-    UNKNOWN_HISTORY,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX, LAST_SENT
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_backup, node_copy, store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
-    aftercare,
-    layout,
-    manifest,
-    settings,
-    standing,
-    storage,
-    upload,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import make_scratch
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
+from ...database.chunk_files import CHUNK
+from ...database.data_directory import LAST_BACKUP
+from ...database.lineage import ORIGINAL_HISTORY, UNKNOWN_HISTORY
+from ...database.move_aside import DB, INDEX, LAST_SENT
+from ...host.files import state_files
+from ..backup import node_backup, node_copy, store
+from . import aftercare, layout, manifest, settings, standing, storage, upload
+from .rclone import make_scratch
+from .survey import Survey
 
 Result = dict[str, t.Any]
 

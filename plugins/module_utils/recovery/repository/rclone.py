@@ -15,23 +15,11 @@ import tempfile
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Playbook,
-    Remedy,
-    StorageError,
-    blame_file,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.layout import ENCRYPTED_SUFFIX
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import (
-    CRYPT_REMOTE,
-    ENVIRONMENT,
-    NETWORK_VARIABLES,
-    REMOTES,
-    STORAGE,
-    Settings,
-)
+from ...common.errors import Playbook, Remedy, StorageError, blame_file
+from ...host import programs
+from ...host.files import atomic
+from .layout import ENCRYPTED_SUFFIX
+from .settings import CRYPT_REMOTE, ENVIRONMENT, NETWORK_VARIABLES, REMOTES, STORAGE, Settings
 
 Follow = t.Callable[[], None]
 _NOT_FOUND = 3  # rclone's exit code for a directory that does not exist

@@ -14,19 +14,11 @@ import typing as t
 from dataclasses import replace
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, StorageError
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import archive, executables, installed
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs, vendor
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import rclone
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import (
-    ARCHIVE,
-    CHECKSUM,
-    ENVIRONMENT,
-    NETWORK_VARIABLES,
-    REMOTES,
-    STORAGE,
-    Settings,
-)
+from ...common.errors import ConfigError, StorageError
+from ...deploy.software import archive, executables, installed
+from ...host import programs, vendor
+from . import rclone
+from .settings import ARCHIVE, CHECKSUM, ENVIRONMENT, NETWORK_VARIABLES, REMOTES, STORAGE, Settings
 
 SUPPLY = f"Download the zip file for this host from rclone.org/downloads, and set {ARCHIVE} and {CHECKSUM}"
 _OLDEST = (1, 60)

@@ -9,15 +9,11 @@ import os
 import struct
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import CorruptionError, blame_file
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import (
-    ALIGNMENT,
-    FOOTER_BYTES,
-    MD5_BYTES,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import HEADER_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import segment_file
+from ...common.errors import CorruptionError, blame_file
+from ...database import chunk_files
+from ...database.chunk_files import ALIGNMENT, FOOTER_BYTES, MD5_BYTES
+from ...database.identity import HEADER_BYTES
+from . import segment_file
 
 if t.TYPE_CHECKING:
     from pathlib import Path

@@ -12,14 +12,14 @@ from __future__ import annotations
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import ORIGINAL_HISTORY, History
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, format_second
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
+from ...database.lineage import ORIGINAL_HISTORY, History
+from ...database.log.points import SECOND, format_second
+from ...database.restore_name import RestoreName
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import EpochRange
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segment_cutter import Branch
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
+    from .competition import EpochRange
+    from .segment_cutter import Branch
+    from .survey import Survey
 
 
 def find_history(branch: Branch, survey: Survey, recorded: History) -> History:

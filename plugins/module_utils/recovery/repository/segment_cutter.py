@@ -9,24 +9,17 @@ import os
 import sys
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import FOOTER_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import refuse_log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import HEADER_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import (
-    COMMITTED,
-    ENDS,
-    EPOCH,
-    SCAVENGE_POINTS,
-    Epoch,
-    Record,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.links import open_file
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segment_file import Content
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import NO_EPOCH
+from ...database.chunk_files import FOOTER_BYTES
+from ...database.findings import refuse_log
+from ...database.identity import HEADER_BYTES
+from ...database.log.records import COMMITTED, ENDS, EPOCH, SCAVENGE_POINTS, Epoch, Record
+from ...host.files.links import open_file
+from .segment_file import Content
+from .segments import NO_EPOCH
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
+    from ...database.chunk_files import Chunk
+    from ...database.log.reader import Log
 
 # A segment is held in memory. It ends with the first write that reaches this size.
 SEGMENT_BYTES = 16 * 1024 * 1024

@@ -8,15 +8,9 @@ import hashlib
 import json
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import CorruptionError, FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import (
-    DATA,
-    DELETES,
-    Record,
-    parse_record,
-    read_length,
-)
+from ...common.errors import CorruptionError, FormatError
+from ...common.untrusted_input import parse_json
+from ...database.log.records import DATA, DELETES, Record, parse_record, read_length
 
 if t.TYPE_CHECKING:
     from pathlib import Path

@@ -15,11 +15,11 @@ from __future__ import annotations
 import collections
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import layout, segments
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
+from . import layout, segments
+from .segments import Segment
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import Rclone
+    from .rclone import Rclone
 
 DIRECTORY_SEGMENTS = 1000
 

@@ -13,10 +13,10 @@ import re
 import sys
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import layout
+from . import layout
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
+    from .storage import Repository
 
 NO_EPOCH = "none"  # before the first one
 UNFINISHED = ".part"  # ends the name of a segment in a directory until it is on the disk

@@ -17,12 +17,12 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import make_scratch
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import UNFINISHED
+from ...host.files import atomic
+from .rclone import make_scratch
+from .segments import UNFINISHED
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import Rclone
+    from .rclone import Rclone
 
 _ADDRESS = re.compile(rb"http://127\.0\.0\.1:(\d+)/")
 _START_S, _PAUSE_S = 30.0, 0.05

@@ -13,32 +13,14 @@ import typing as t
 from dataclasses import asdict, dataclass, field, fields, replace
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    ConfigError,
-    FormatError,
-    Playbook,
-    Remedy,
-    StorageError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import join
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import (
-    is_off,
-    read_duration,
-    read_size,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import (
-    parse_checksum,
-    parse_json,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import (
-    SECOND,
-    UNIX_EPOCH,
-    format_second,
-    parse_exact_time,
-)
+from ...common.errors import ConfigError, FormatError, Playbook, Remedy, StorageError
+from ...common.paths import join
+from ...common.quantities import is_off, read_duration, read_size
+from ...common.untrusted_input import parse_checksum, parse_json
+from ...database.log.points import SECOND, UNIX_EPOCH, format_second, parse_exact_time
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan
+    from ...config.plan_types import MachinePlan
 
 LOCATION = "eventstore_backup_repository"
 REMOTES = "eventstore_backup_remotes"

@@ -6,30 +6,25 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import refuse_log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import UNKNOWN_HISTORY, History
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, UNIX_EPOCH
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Cache, Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
-    layout,
-    segment_list,
-    segments,
-    standing,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.held_chunks import HeldChunks
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segment_cutter import Branch, Piece
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segment_list import Directories
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.standing import Defect
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
+from ...common import explanations
+from ...database import history_marker
+from ...database.findings import refuse_log
+from ...database.lineage import UNKNOWN_HISTORY, History
+from ...database.log.points import SECOND, UNIX_EPOCH
+from ...database.log.reader import Cache, Log
+from . import layout, segment_list, segments, standing
+from .held_chunks import HeldChunks
+from .segment_cutter import Branch, Piece
+from .segment_list import Directories
+from .segments import Segment
+from .standing import Defect
+from .survey import Survey
 
 if t.TYPE_CHECKING:
     from pathlib import Path
 
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import Manifest
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
+    from .manifest import Manifest
+    from .storage import Repository
 
 # So much of the log before the newest backup is still uploaded, so that older backups can be continued too.
 _BACKLOG_BYTES = 1024**3

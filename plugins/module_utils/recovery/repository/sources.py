@@ -4,10 +4,10 @@
 
 from __future__ import annotations
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings, storage
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import Rclone
+from ...common import explanations
+from ...common.errors import EventStoreError
+from . import settings, storage
+from .rclone import Rclone
 
 
 def list_stored_names(settings_path: str, cluster: str) -> list[str]:

@@ -8,44 +8,21 @@ import contextlib
 import enum
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    FormatError,
-    Playbook,
-    Problem,
-    Remedy,
-    ServiceError,
-    StorageError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    data_directory,
-    emptiness,
-    history_marker,
-    unmanaged,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import (
-    UNKNOWN_HISTORY,
-    History,
-    Origin,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.lookup import CONTESTED
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
-    competition,
-    layout,
-    rollback,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import (
-    Claim,
-    EpochRange,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segment_cutter import Branch
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey, read_claims
+from ...common.errors import FormatError, Playbook, Problem, Remedy, ServiceError, StorageError
+from ...database import data_directory, emptiness, history_marker, unmanaged
+from ...database.lineage import UNKNOWN_HISTORY, History, Origin
+from ...database.log.reader import Log
+from ..backup.lookup import CONTESTED
+from . import competition, layout, rollback
+from .competition import Claim, EpochRange
+from .segment_cutter import Branch
+from .survey import Survey, read_claims
 
 if t.TYPE_CHECKING:
     from pathlib import Path
 
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import Manifest
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
+    from .manifest import Manifest
+    from .storage import Repository
 
 CLAIM_OPTION = "claim_repository"
 NEEDED = "backup-needed"

@@ -10,22 +10,11 @@ import re
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    FormatError,
-    Playbook,
-    Remedy,
-    ServiceError,
-    StorageError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import layout, manifest, marker
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import Rclone, make_scratch
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import (
-    AS_OF,
-    NEW_REPOSITORY,
-    STORAGE,
-    Settings,
-)
+from ...common.data_files import WRITER
+from ...common.errors import FormatError, Playbook, Remedy, ServiceError, StorageError
+from . import layout, manifest, marker
+from .rclone import Rclone, make_scratch
+from .settings import AS_OF, NEW_REPOSITORY, STORAGE, Settings
 
 _SAMPLED_COPIES = 2  # one can be torn
 _SAFE_NAME = re.compile(r"\w[\w.-]{,200}", re.ASCII)  # which can be asked for without a listing

@@ -8,29 +8,17 @@ import contextlib
 import functools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    CorruptionError,
-    FormatError,
-    StorageError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
-    competition,
-    layout,
-    segment_file,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import (
-    Claim,
-    EpochRange,
-    Rival,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import Manifest
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import make_scratch
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segment_list import SegmentList
+from ...common.errors import CorruptionError, FormatError, StorageError
+from ...database.file_key import FileKey
+from . import competition, layout, segment_file
+from .competition import Claim, EpochRange, Rival
+from .manifest import Manifest
+from .rclone import make_scratch
+from .segment_list import SegmentList
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
+    from .segments import Segment
+    from .storage import Repository
 
 
 class Claims(t.NamedTuple):

@@ -19,27 +19,20 @@ import typing as t
 import zlib
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations, meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, StorageError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import contents, disk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup, BackupName
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import INDEX_MAP
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.verifying_read import (
-    Checksums,
-    ServerChecksum,
-    read_open_file,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History, Stamp
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import reader
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import download, layout, manifest
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import make_scratch
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import STORAGE
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import (
-    Repository,
-    Unreadable,
-)
+from ...common import explanations, meter
+from ...common.errors import FormatError, StorageError
+from ...common.sentences import join_names
+from ...database import contents, disk
+from ...database.backup_manifest import Backup, BackupName
+from ...database.data_directory import INDEX_MAP
+from ...database.integrity.verifying_read import Checksums, ServerChecksum, read_open_file
+from ...database.lineage import History, Stamp
+from ...database.log import reader
+from ...database.move_aside import DB
+from . import download, layout, manifest
+from .rclone import make_scratch
+from .settings import STORAGE
+from .storage import Repository, Unreadable
 
 # One rclone process sends so much. The files are still in the page cache then, and few are open.
 BATCH_BYTES, BATCH_FILES = 1024 * disk.MIB, 256

@@ -12,27 +12,14 @@ import typing as t
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    CorruptionError,
-    Playbook,
-    Remedy,
-    StorageError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
-    download,
-    layout,
-    segment_file,
-    segments,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.inventory import (
-    Inventory,
-    read_inventory,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import read_claims
+from ...common.errors import CorruptionError, Playbook, Remedy, StorageError
+from ...common.space import format_byte_size
+from . import download, layout, segment_file, segments
+from .inventory import Inventory, read_inventory
+from .survey import read_claims
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
+    from .storage import Repository
 
 # A run reads this much, or one of so many shares if that is more.
 MIN_BYTES, SHARES = 4 << 30, 30

@@ -7,18 +7,14 @@ from __future__ import annotations
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watch
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import (
-    Stop,
-    find_stopped_nodes,
-    missing,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.rejoin import RejoinWait
+from ...cluster.gossip.timeline import Watch
+from ...cluster.gossip.view import ClusterView
+from ...common.errors import ServiceError
+from ...common.wait import wait_until
+from ...host import procfs
+from ..stopping.conditions import Stop, find_stopped_nodes, missing
+from ..stopping.peers import ClusterClient
+from ..stopping.rejoin import RejoinWait
 
 
 def wait_until_caught_up(

@@ -10,12 +10,12 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
+from ...config import addresses
+from ...host import procfs, programs
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
+    from ...common.endpoint import Endpoint
+    from ...config.effective import Effective
 
 
 class Clients:

@@ -13,49 +13,32 @@ import typing as t
 from dataclasses import replace
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    EventStoreError,
-    Playbook,
-    Remedy,
-    ServiceError,
-    Shell,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import mask_command
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    data_directory,
-    history_marker,
-    truncation,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import INDEX_MAP, OLD_INDEX
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity, procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import notes
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import obstacles, order, reload
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.clients import Clients
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.node_files import LinuxNodeFiles
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import exit_reasons, systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
-    data,
-    lost_log,
-    next_start,
-    process_tree,
-    readiness,
-    restart_check,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.admission import Admission
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.joining import NodeExited
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import as_node, permission
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import unit_needs, unit_start
+from ...common.errors import EventStoreError, Playbook, Remedy, ServiceError, Shell
+from ...common.secret import mask_command
+from ...common.versions import is_release
+from ...common.wait import wait_until
+from ...database import data_directory, history_marker, truncation
+from ...database.data_directory import INDEX_MAP, OLD_INDEX
+from ...host import activity, procfs
+from ...host.files import notes
+from .. import states
+from ..providers import exit_reasons, systemd
+from ..running import data, lost_log, next_start, process_tree, readiness, restart_check
+from ..starting import holds
+from ..starting.admission import Admission
+from ..starting.conditions import StartReason
+from ..starting.joining import NodeExited
+from ..states import Outcome
+from ..stopping import as_node, permission
+from ..units import unit_needs, unit_start
+from . import obstacles, order, reload
+from .clients import Clients
+from .node_files import LinuxNodeFiles
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
+    from ..running.processes import ServiceProcesses
+    from ..stopping.conditions import Stop
+    from ..stopping.peers import ClusterClient
 
 # How long the kernel may take to remove a killed process.
 KILL_TIMEOUT_S = 10.0
@@ -156,7 +139,7 @@ class Control:
         stop, effective = self.running.nodes(), self.running.effective
         if not effective or not self._must_ask_size(stop):
             return stop
-        from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import discovery  # rarely used
+        from ..running import discovery  # rarely used
 
         found = discovery.discover(self.running.pids(), [effective])
         size = found.choose_size(stop.cluster_size)
@@ -381,7 +364,7 @@ class Control:
             mark = None if place.in_memory else history_marker.read_mark(place.db)
             if not mark or mark.version == version or not Path(place.index, INDEX_MAP).exists():
                 continue
-            from ansible_collections.eventstore.cluster.plugins.module_utils.database import old_index  # rarely used
+            from ...database import old_index  # rarely used
 
             if not old_index.is_misread(Path(place.index), mark.version, version):
                 continue
@@ -517,7 +500,7 @@ class Control:
 
     def _diagnose(self, problem: str, *codes: str, is_quick: bool = False) -> NodeExited | None:
         """Return the error for a node that has exited, if its files are corrupt."""
-        from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import diagnosis  # rarely used
+        from ..running import diagnosis  # rarely used
 
         seconds = 0.0 if is_quick else diagnosis.SCAN_S
         said = "\n".join([*exit_reasons.select_last_lines(self._provider.output(), OUTPUT_LINES), problem])
@@ -719,7 +702,7 @@ class Control:
 
     def _forget_replaced_database(self) -> None:
         """Remove the note of tasks without executable, which would refuse the database that a playbook has brought."""
-        from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import installed  # rarely used
+        from ..units import installed  # rarely used
 
         if installed.locate_note(self.name).exists():
             notes.remove(installed.locate_note(self.name))

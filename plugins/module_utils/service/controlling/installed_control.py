@@ -9,43 +9,31 @@ import typing as t
 from dataclasses import replace
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_older_series
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, keyed
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import notes
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import peer_trial, peer_verdict
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.catching_up import (
-    is_younger,
-    wait_until_caught_up,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
-    database_summary,
-    process_tree,
-    readiness,
-    restart_check,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import place
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import (
-    foreign_unit,
-    installed,
-    unit_start,
-)
+from ...common.versions import is_older_series
+from ...common.wait import wait_until
+from ...config import addresses, keyed
+from ...host import procfs
+from ...host.files import notes
+from ..providers import systemd
+from ..running import database_summary, process_tree, readiness, restart_check
+from ..running.processes import ServiceProcesses
+from ..starting import place
+from ..starting.conditions import StartReason
+from ..stopping import conditions
+from ..units import foreign_unit, installed, unit_start
+from . import peer_trial, peer_verdict
+from .catching_up import is_younger, wait_until_caught_up
+from .control import Control
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.discovery import DiscoveredCluster
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.installed import Unit
+    from ...config.effective import Effective
+    from ..providers.definition import Definition
+    from ..running.discovery import DiscoveredCluster
+    from ..states import Outcome
+    from ..stopping.conditions import Stop
+    from ..stopping.peers import ClusterClient
+    from ..stopping.permission import Permission
+    from ..units.installed import Unit
 
 _IN_TWO_STEPS = "use state: stopped, and then state: started"
 

@@ -8,21 +8,16 @@ import shutil
 import signal
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.catching_up import (
-    is_younger,
-    wait_until_caught_up,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
+from ..starting.conditions import StartReason
+from .catching_up import is_younger, wait_until_caught_up
+from .control import Control
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.manager_cluster import (
-        ManagerCluster,
-    )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
+    from ..request import ServiceOptions
+    from ..running.manager_cluster import ManagerCluster
+    from ..running.processes import ServiceProcesses
+    from ..states import Outcome
+    from ..stopping.permission import Permission
 
 
 class ManagerControl(Control):

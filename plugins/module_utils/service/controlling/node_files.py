@@ -7,17 +7,17 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.index_directory import check_index
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import admission
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_services
+from ...database import history_marker
+from ...database.index_directory import check_index
+from ..running import data
+from ..starting import admission
+from ..starting.conditions import StartReason
+from ..units import foreign_services
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Node
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
+    from ..running.processes import ServiceProcesses
+    from ..starting.conditions import Node
+    from ..starting.place import Place
 
 
 class LinuxNodeFiles:
@@ -40,7 +40,7 @@ class LinuxNodeFiles:
         return self._running.list_planned_nodes()
 
     def _verify(self, node: Node) -> Node:
-        from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import diagnosis  # rarely used
+        from ..running import diagnosis  # rarely used
 
         if not node.data or node.corruption or node.losses or node.is_half_restored:
             return node
@@ -56,7 +56,7 @@ class LinuxNodeFiles:
         return admission.read_node(place, runs=bool(used), losses=losses, index_faults=faults)
 
     def put_aside(self, place: Place) -> str:
-        from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside  # rarely used
+        from ...database import move_aside  # rarely used
 
         return str(move_aside.put_aside(place.db, place.index))
 

@@ -11,28 +11,21 @@ import shlex
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    GossipError,
-    Playbook,
-    Problem,
-    Remedy,
-    ServiceError,
-    Shell,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import server_rules
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import DEFAULT, Effective
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree, readiness
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import unit_start
+from ...common.errors import GossipError, Playbook, Problem, Remedy, ServiceError, Shell
+from ...common.http import tls
+from ...config import layers
+from ...config.certificates import server_rules
+from ...config.effective import DEFAULT, Effective
+from ...host import accounts, procfs
+from ...host.files import locations
+from ..running import process_tree, readiness
+from ..units import unit_start
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.server_start import Start
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
+    from ..providers.definition import Definition
+    from ..running.processes import ServiceProcesses
+    from ..running.server_start import Start
+    from ..starting.place import Place
 
 Account = tuple[t.Optional[str], t.Optional[str]]  # a user and a group; without a user, access is not checked
 
@@ -190,7 +183,7 @@ def _check_other_options(running: ServiceProcesses) -> list[str]:
     """Report options that a node from 20.6 on would read from other files than its own."""
     if not running.definition.is_dotnet or running.definition.is_foreign:
         return []
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config import keyed
+    from ...config import keyed
 
     problems = keyed.check_json_options(running.options, os.path.dirname(running.definition.program))
     return [f"{problem.where}: {problem.text}. {problem.hint}" for problem in problems]

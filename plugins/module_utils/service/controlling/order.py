@@ -7,16 +7,16 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.joining import NodeExited
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
+from ...common.errors import EventStoreError, ServiceError
+from ..starting.conditions import StartReason
+from ..starting.joining import NodeExited
+from ..stopping.permission import Permission
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.admission import Admission
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome, Steps
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
+    from ..starting.admission import Admission
+    from ..starting.place import Place
+    from ..states import Outcome, Steps
+    from ..stopping.conditions import Stop
 
 
 _UNASKED = contextlib.nullcontext(Permission())

@@ -13,31 +13,24 @@ import os
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import members
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint, is_ip
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    EventStoreError,
-    GossipError,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import certificate, sweep, tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import checks, loading
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import obstacles, peer_verdict
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import OPTIONS
+from ...cluster.gossip import members
+from ...common import server_traits
+from ...common.endpoint import Endpoint, is_ip
+from ...common.errors import EventStoreError, GossipError, ServiceError
+from ...common.http import certificate, sweep, tls
+from ...config.certificates import checks, loading
+from ...config.options import option_set
+from ..running import readiness
+from ..stopping.peers import OPTIONS
+from . import obstacles, peer_verdict
 
 if t.TYPE_CHECKING:
     import ssl
 
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import Certificate
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.discovery import (
-        Answers,
-        DiscoveredCluster,
-    )
+    from ...common.http.certificate import Certificate
+    from ...config.effective import Effective
+    from ..providers.definition import Definition
+    from ..running.discovery import Answers, DiscoveredCluster
 
 TIMEOUT_S = 5.0
 _OUTSIDE = {state.lower() for state in (*members.SEEKING, "PreReplica", "PreReadOnlyReplica", "ReadOnlyLeaderless")}

@@ -9,8 +9,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import checks
+from ...common.errors import ServiceError
+from ...config.certificates import checks
 
 ANY_HOSTS = "ansible -i INVENTORY GROUP --become"
 _TOGETHER = "To change the CA or the common name, or to repair the certificates, give all hosts their files"

@@ -13,15 +13,15 @@ import os
 import signal
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import exit_reasons
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import provide_run_dir
+from ...common.errors import ServiceError
+from ...common.wait import wait_until
+from ...host import procfs
+from ..providers import exit_reasons
+from ..providers.definition import provide_run_dir
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.readiness import Readiness
+    from ..running.processes import ServiceProcesses
+    from ..running.readiness import Readiness
 
 DONE = "configuration was successfully reloaded"
 FAILED = "error has occurred while reloading"

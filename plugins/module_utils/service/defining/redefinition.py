@@ -15,17 +15,17 @@ import typing as t
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import keyed, layers
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import DEFAULT, Effective
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, readiness
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.server_start import Start
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import unit_start
+from ...common.errors import EventStoreError, ServiceError
+from ...config import keyed, layers
+from ...config.effective import DEFAULT, Effective
+from ...host import accounts
+from ..providers import systemd
+from ..request import ServiceOptions
+from ..running import data, readiness
+from ..running.processes import ServiceProcesses
+from ..running.server_start import Start
+from ..starting.place import Place
+from ..units import unit_start
 
 # Without their values a server does not find or cannot read its data. See also Option.change.
 _VITAL = ("Index", "MemDb", "Transform", "DbLogFormat", "ChunkSize", "NodeExecutable", "WatchdogConfig")

@@ -11,26 +11,26 @@ import os
 import typing as t
 from dataclasses import dataclass, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Remedy, ServiceError, Shell
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import ADOPT, OWN_SERVICE
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release, parse_release
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory, history_marker
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs, vendor
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.notes import read_if_exists, write
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.upgrade import Change
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place, make_place
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_services, program_version
+from ...common.errors import Again, Remedy, ServiceError, Shell
+from ...common.sentences import ADOPT, OWN_SERVICE
+from ...common.versions import is_release, parse_release
+from ...config.options import option_set
+from ...database import data_directory, history_marker
+from ...host import programs, vendor
+from ...host.files import atomic
+from ...host.files.notes import read_if_exists, write
+from ..controlling.control import Control
+from ..providers import systemd
+from ..providers.definition import Definition
+from ..running import data
+from ..running.processes import ServiceProcesses
+from ..starting.place import Place, make_place
+from ..units import foreign_services, program_version
+from .upgrade import Change
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
+    from ..states import Outcome
+    from ..stopping.permission import Permission
 
 # A unit below /etc/systemd/system, as that of a package of 5.x, cannot be masked, and an upgrade of the package fails
 # if it is moved away. A drop-in keeps each unit from being started, also after the package was installed again.

@@ -12,11 +12,11 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_older_series, parse_release
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory, gate
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
+from ...common import server_traits
+from ...common.errors import StorageError
+from ...common.versions import is_older_series, parse_release
+from ...database import data_directory, gate
+from ...host.files import atomic
 
 FILE = "kurrent.ddb"
 EFFECT = (

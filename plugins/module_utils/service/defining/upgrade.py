@@ -16,33 +16,25 @@ import typing as t
 from dataclasses import dataclass, field, replace
 from pathlib import Path, PurePath
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    SEE_STATUS,
-    EventStoreError,
-    HostError,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.old_index import Rebuild, may_rebuild
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.secondary_indexes import (
-    LinuxDirectory,
-    SecondaryIndexes,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree, readiness
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.rejoin import OthersAway
+from ...common import server_traits
+from ...common.errors import SEE_STATUS, EventStoreError, HostError, ServiceError
+from ...common.versions import is_release
+from ...database import history_marker
+from ...database.old_index import Rebuild, may_rebuild
+from ...host import activity
+from ...host.files import atomic
+from ..controlling.control import Control
+from ..running import process_tree, readiness
+from ..stopping.permission import Permission
+from ..stopping.rejoin import OthersAway
+from .secondary_indexes import LinuxDirectory, SecondaryIndexes
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.restart_check import NodeAtStop
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
+    from ..running.processes import ServiceProcesses
+    from ..running.restart_check import NodeAtStop
+    from ..starting.place import Place
+    from ..states import Outcome
+    from ..stopping.peers import ClusterClient
 
 AnyPath = t.TypeVar("AnyPath", bound=PurePath)
 

@@ -17,30 +17,20 @@ import typing as t
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.notes import write
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import Program
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import (
-    exit_reasons,
-    keep_installed,
-    restarter,
-    systemd,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import (
-    Definition,
-    Provider,
-    open_own,
-    provide_run_dir,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import boot
+from ...common.errors import ServiceError
+from ...common.untrusted_input import parse_json
+from ...common.wait import wait_until
+from ...database import history_marker
+from ...host import accounts, procfs
+from ...host.files.notes import write
+from ...host.programs import Program
+from ..starting import boot
+from . import exit_reasons, keep_installed, restarter, systemd
+from .definition import Definition, Provider, open_own, provide_run_dir
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+    from ..request import ServiceOptions
+    from ..states import Outcome
 
 MAX_RECORD_BYTES = 1024 * 1024
 MAX_OUTPUT_BYTES = 10 * 1024 * 1024

@@ -15,12 +15,12 @@ import typing as t
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.directories import give, keep
+from ...common import server_traits
+from ...common.errors import ServiceError
+from ...host.files.directories import give, keep
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+    from ..states import Outcome
 
 # What systemd takes as a unit's name without escaping, and every file system as a file's.
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.@-]*")

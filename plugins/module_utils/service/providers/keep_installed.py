@@ -13,10 +13,10 @@ import typing as t
 from dataclasses import replace
 from pathlib import PurePosixPath
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import parse_release
+from ...common.versions import parse_release
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
+    from ..request import ServiceOptions
 
 ALL, VERSION, ENVIRONMENT, DIRECTORIES = "all", "version", "environment", "directories"
 PARTS = (ALL, VERSION, ENVIRONMENT, DIRECTORIES)

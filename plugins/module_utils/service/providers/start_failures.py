@@ -7,15 +7,10 @@ from __future__ import annotations
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    EventStoreError,
-    Playbook,
-    Problem,
-    Remedy,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import InspectedMachine, ServicePlan
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import exit_reasons, systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
+from ...common.errors import EventStoreError, Playbook, Problem, Remedy
+from ...config.plan_types import InspectedMachine, ServicePlan
+from . import exit_reasons, systemd
+from .definition import Definition
 
 
 def read_reasons(machine: InspectedMachine, down: t.Collection[str]) -> dict[str, str]:
@@ -40,7 +35,7 @@ def explain_stopped_nodes(nodes: t.Mapping[str, t.Mapping[str, t.Any]]) -> list[
 
 
 def _read_output(machine: InspectedMachine, service: ServicePlan, kind: str) -> str:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import daemon  # rarely used
+    from . import daemon  # rarely used
 
     definition = Definition(service["service"], kind, run_dir=Path(machine["run_dir"]))
     try:

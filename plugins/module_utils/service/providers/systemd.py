@@ -13,20 +13,16 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError, Shell
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.notes import read_if_exists
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import exit_reasons, keep_installed
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import (
-    Definition,
-    Provider,
-    provide_run_dir,
-)
+from ...common.errors import ServiceError, Shell
+from ...common.wait import wait_until
+from ...host import procfs, programs
+from ...host.files import atomic
+from ...host.files.notes import read_if_exists
+from . import exit_reasons, keep_installed
+from .definition import Definition, Provider, provide_run_dir
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+    from ..states import Outcome
 
 BOOTED = Path("/run/systemd/system")  # sd_booted(3)
 UNITS = Path("/etc/systemd/system")

@@ -10,17 +10,17 @@ import re
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.notes import read_if_exists, write
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.systemd import MARK
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import boot
+from ...common.errors import ServiceError
+from ...host import accounts
+from ...host.files import atomic
+from ...host.files.notes import read_if_exists, write
+from ..starting import boot
+from . import systemd
+from .definition import Definition
+from .systemd import MARK
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+    from ..states import Outcome
 
 _SAFE = re.compile(r"[A-Za-z0-9_/.:=,+@-]+")
 _ESCAPED = re.compile(r'[\\"$`]')

@@ -14,30 +14,21 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    EventStoreError,
-    Playbook,
-    Problem,
-    Remedy,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import EMPTY_HINT
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import CHUNK
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import Data, find
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.history_marker import (
-    DIRECTORY_SUFFIX as NOTE_SUFFIX,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.history_marker import (
-    locate_directory_note as note_path,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.history_marker import note_directory as note
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.history_marker import read_directory as noted
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import server_start
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place, make_place
+from ...common.data_files import WRITER
+from ...common.errors import EventStoreError, Playbook, Problem, Remedy
+from ...common.sentences import EMPTY_HINT
+from ...config import layers
+from ...config.effective import Effective
+from ...config.options import VERSIONS, option_set
+from ...database.chunk_files import CHUNK
+from ...database.data_directory import Data, find
+from ...database.history_marker import DIRECTORY_SUFFIX as NOTE_SUFFIX
+from ...database.history_marker import locate_directory_note as note_path
+from ...database.history_marker import note_directory as note
+from ...database.history_marker import read_directory as noted
+from ...host import procfs
+from ..starting.place import Place, make_place
+from . import server_start
 
 
 def list_directories(effective: Effective, home: Path = Path()) -> tuple[Path, ...]:
@@ -140,7 +131,7 @@ def require_own(config: str, db: str, index: str, *, refused: str) -> None:
     ``refused``: what the hint begins with, such as "Nothing was removed".
     """
     in_use = read_place(["--config", config], {}) if os.path.exists(config) else None
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database import ownership  # rarely used
+    from ...database import ownership  # rarely used
 
     used = ownership.Directories(in_use.db, in_use.index) if in_use else None
     ownership.require_own(ownership.Directories(db, index), used, noted(config), ownership.LocalPaths(), refused)

@@ -9,11 +9,11 @@ import os
 import typing as t
 from dataclasses import dataclass
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import HEAD_BYTES, WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import checkpoints, chunk_files, identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
+from ...common.data_files import HEAD_BYTES, WRITER
+from ...database import checkpoints, chunk_files, identity
+from ...host import procfs
+from ...host.files import locations
+from . import data
 
 
 @dataclass(frozen=True)

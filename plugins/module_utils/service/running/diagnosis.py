@@ -13,15 +13,15 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import read_settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification, scanner
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.structure import survey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.verifying_read import read_blocks
+from ...config.settings import read_settings
+from ...database import chunk_files
+from ...database.integrity import last_verification, scanner
+from ...database.integrity.structure import survey
+from ...database.integrity.verifying_read import read_blocks
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
+    from ..starting.place import Place
+    from .processes import ServiceProcesses
 
 # Reading all chunks can take hours. The server checks the newest first, so an early exit is about one of those.
 SCAN_S = 10.0

@@ -12,25 +12,21 @@ import ssl
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import members
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint, is_any
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    ConfigError,
-    EventStoreError,
-    GossipError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import names, sweep, tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import drop_suffix, parse_release
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import loading
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import DEFAULT
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import peers
+from ...cluster.gossip import members
+from ...common import server_traits
+from ...common.endpoint import Endpoint, is_any
+from ...common.errors import ConfigError, EventStoreError, GossipError
+from ...common.http import names, sweep, tls
+from ...common.versions import drop_suffix, parse_release
+from ...config import addresses
+from ...config.certificates import loading
+from ...config.effective import DEFAULT
+from ...host import procfs
+from ..stopping import peers
+from . import readiness
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
+    from ...config.effective import Effective
 
 TIMEOUT_S = readiness.ANSWER_TIMEOUT_S
 _CAS = "TrustedRootCertificatesPath"

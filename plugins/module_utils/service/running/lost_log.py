@@ -13,19 +13,13 @@ import os
 import shlex
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Playbook,
-    Problem,
-    Remedy,
-    ServiceError,
-    Shell,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import CHUNK
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import MARK
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
+from ...common.data_files import WRITER
+from ...common.errors import Playbook, Problem, Remedy, ServiceError, Shell
+from ...database import history_marker
+from ...database.chunk_files import CHUNK
+from ...database.data_directory import MARK
+from ...host import procfs
+from . import process_tree
 
 LOG_DELETED = "log-deleted"
 _DELETED = " (deleted)"  # what the kernel appends to the name of an open file

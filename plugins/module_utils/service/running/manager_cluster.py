@@ -13,20 +13,18 @@ import itertools
 import typing as t
 from dataclasses import dataclass, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import discovery, expansion, query, view
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint, is_any
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions
+from ...cluster.gossip import discovery, expansion, query, view
+from ...common.endpoint import Endpoint, is_any
+from ...common.errors import EventStoreError
+from ...config import addresses
+from ..stopping import conditions
+from . import readiness
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.cluster_options import (
-        ClusterOptions,
-    )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
+    from ...config.effective import Effective
+    from ..request import ServiceOptions
+    from ..stopping.cluster_options import ClusterOptions
+    from ..stopping.peers import ClusterClient
 
 TIMEOUT_S = readiness.ANSWER_TIMEOUT_S
 

@@ -9,21 +9,16 @@ import os
 import pwd
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    ConfigError,
-    Playbook,
-    Problem,
-    Remedy,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_older_series
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import document
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import OptionSet, option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree, server_start
+from ...common import server_traits
+from ...common.errors import ConfigError, Playbook, Problem, Remedy
+from ...common.versions import is_older_series
+from ...config import document
+from ...config.options import OptionSet, option_set
+from ...host import accounts, procfs
+from . import process_tree, server_start
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.discovery import Answers
+    from .discovery import Answers
 
 CODE = "cannot-start"
 _CREATE = Remedy("To create it again", Playbook("site"))
@@ -86,7 +81,7 @@ def _has_changed(config: str, pid: int) -> bool:
 
 
 def _ask_node(pids: t.Sequence[int], options: OptionSet, config: str, start: server_start.Start) -> Answers | None:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import discovery  # rarely used
+    from . import discovery  # rarely used
 
     return discovery.ask_node(pids, [start.read_options(options, config, checked=False)])
 

@@ -14,14 +14,14 @@ import zipfile
 from dataclasses import dataclass
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, keyed
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import DEFAULT
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import mono, procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import server_start
+from ...common.endpoint import Endpoint
+from ...config import addresses, keyed
+from ...config.effective import DEFAULT
+from ...host import mono, procfs
+from . import server_start
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
+    from ...config.effective import Effective
 
 # What the archive of the built-in manager has and nothing else.
 MANAGER_MODULE = "es_manager/__main__.py"

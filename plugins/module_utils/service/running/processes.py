@@ -9,29 +9,21 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import file_text, layers, watchdog
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import LOG_LEVEL
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.seeds import is_same_value
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.notes import write
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
-    data,
-    process_tree,
-    readiness,
-    server_start,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place, make_place
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
+from ...common.errors import EventStoreError
+from ...config import file_text, layers, watchdog
+from ...config.effective import LOG_LEVEL
+from ...config.seeds import is_same_value
+from ...host import procfs
+from ...host.files.notes import write
+from ..providers import systemd
+from ..starting.place import Place, make_place
+from ..stopping.conditions import Stop
+from . import data, process_tree, readiness, server_start
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import OptionSet
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import (
-        Definition,
-        Provider,
-    )
+    from ...config.effective import Effective
+    from ...config.options import OptionSet
+    from ..providers.definition import Definition, Provider
 
 
 class ServiceProcesses:

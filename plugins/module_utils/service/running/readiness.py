@@ -16,21 +16,18 @@ import ssl
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import members
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, GossipError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep, tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import (
-    make_printable,
-    parse_json,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import loading
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ...cluster.gossip import members
+from ...common.endpoint import Endpoint
+from ...common.errors import ConfigError, GossipError
+from ...common.http import sweep, tls
+from ...common.untrusted_input import make_printable, parse_json
+from ...config import addresses
+from ...config.certificates import loading
+from ...host import procfs
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Identity
+    from ...config.effective import Effective
+    from ..stopping.peers import Identity
 
 ANSWER_TIMEOUT_S = 2.0
 # A server that gives up prints this and can live on nevertheless (measured on 3.4.0).

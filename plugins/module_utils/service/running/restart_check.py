@@ -11,12 +11,12 @@ import typing as t
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, locations, notes
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import database_summary, process_tree
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.database_summary import DatabaseSummary
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
+from ...common.errors import StorageError
+from ...host import procfs
+from ...host.files import atomic, locations, notes
+from ..starting.place import Place
+from . import database_summary, process_tree
+from .database_summary import DatabaseSummary
 
 FORMAT = 3
 _READABLE = (1, 2, FORMAT)  # format 2 has no mount, and format 1 no database either

@@ -16,12 +16,12 @@ import typing as t
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, file_text, layers
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import DEFAULT, Effective
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, OptionSet, option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import mono, procfs
+from ...common import server_traits
+from ...common.errors import ConfigError, EventStoreError
+from ...config import document, file_text, layers
+from ...config.effective import DEFAULT, Effective
+from ...config.options import VERSIONS, OptionSet, option_set
+from ...host import mono, procfs
 
 OPTION_VARIABLE = re.compile(
     f"(?:{'|'.join(server_traits.traits(server_traits.SAMPLES[-1]).prefixes)})_*(.+)", re.IGNORECASE

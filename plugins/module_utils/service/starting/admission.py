@@ -10,34 +10,20 @@ import typing as t
 from dataclasses import replace
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election, view
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Problem,
-    ServiceError,
-    end_sentence,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    checkpoints,
-    data_directory,
-    history_marker,
-    identity,
-    truncation,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import conditions, holds, joining
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import (
-    Node,
-    StartContext,
-    StartReason,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions as stopping
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Unstopped
+from ...cluster.gossip import election, view
+from ...common import data_files
+from ...common.errors import Problem, ServiceError, end_sentence
+from ...common.wait import wait_until
+from ...database import checkpoints, data_directory, history_marker, identity, truncation
+from ..stopping import conditions as stopping
+from ..stopping.permission import Unstopped
+from . import conditions, holds, joining
+from .conditions import Node, StartContext, StartReason
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
+    from ..states import Outcome
+    from ..stopping.peers import ClusterClient
+    from .place import Place
 
 REPAIR = "repair"
 

@@ -7,11 +7,11 @@ A unit asks with a shell command, as it must not depend on Python; the built-in 
 
 from __future__ import annotations
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker, truncation
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import TRUNCATE
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import MARK, find
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+from ...common.data_files import WRITER
+from ...database import history_marker, truncation
+from ...database.checkpoints import TRUNCATE
+from ...database.data_directory import MARK, find
+from . import holds
 
 _EXCHANGED = (
     "are not those with which this node ran last. It could delete its own events, or those of the other nodes. Start "

@@ -13,21 +13,21 @@ import enum
 import typing as t
 from dataclasses import dataclass, field, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook, Problem, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.quorum import count_common_nodes, quorum
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import EMPTY_HINT
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_newer
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.history_marker import LastData
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import NodeData
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions as stopping
+from ...cluster.gossip.view import ClusterView
+from ...common.errors import Again, Playbook, Problem, Remedy
+from ...common.quorum import count_common_nodes, quorum
+from ...common.sentences import EMPTY_HINT
+from ...common.versions import is_newer
+from ...database import identity
+from ...database.history_marker import LastData
+from ...database.identity import NodeData
+from ..stopping import conditions as stopping
+from . import holds
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import Data
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
+    from ...common.endpoint import Endpoint
+    from ...database.data_directory import Data
+    from .place import Place
 
 EMPTY, DAMAGED = "start-empty", "data-damaged"
 _SOLVED_BY_EMPTYING = frozenset(

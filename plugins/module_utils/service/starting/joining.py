@@ -10,13 +10,13 @@ from __future__ import annotations
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import REPLICA
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import SEE_STATUS, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions
+from ...cluster.gossip.members import REPLICA
+from ...common.errors import SEE_STATUS, ServiceError
+from ...common.wait import wait_until
+from ..stopping import conditions
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView, ServerView
+    from ...cluster.gossip.view import ClusterView, ServerView
 
 SETTLE_S = 1.0
 

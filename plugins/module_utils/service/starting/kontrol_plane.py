@@ -4,7 +4,7 @@
 
 from __future__ import annotations
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
+from ...common.errors import Problem
 
 SWITCHES = ("IsKontrolPlaneNode", "IsDataPlaneNode")
 

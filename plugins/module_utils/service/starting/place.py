@@ -8,11 +8,11 @@ import os
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, layers
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
+from ...config import addresses, layers
+from ...config.effective import Effective
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
+    from ...common.endpoint import Endpoint
 
 
 @dataclass(frozen=True)

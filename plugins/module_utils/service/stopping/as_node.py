@@ -11,11 +11,11 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions, preparation
+from . import conditions, preparation
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
+    from ...cluster.gossip.view import ClusterView
+    from .peers import ClusterClient
 
 
 def prepare(peers: ClusterClient, stop: conditions.Stop, *, is_check: bool) -> dict[str, t.Any]:

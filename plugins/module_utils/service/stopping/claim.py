@@ -20,8 +20,8 @@ import random
 import socket
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ...common.endpoint import Endpoint
+from ...host import procfs
 
 CONNECT_TIMEOUT_S = 1.0
 ATTEMPTS = 3  # a port can be in use, or have been a minute ago

@@ -12,24 +12,15 @@ import types
 import typing as t
 from dataclasses import dataclass
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import REPLICA
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.replication import Replication, Verdict
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import (
-    ALLOWED_LAG_BYTES,
-    ClusterView,
-    ServerView,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    SEE_STATUS,
-    Playbook,
-    Problem,
-    Remedy,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.quorum import quorum
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.server_traits import can_replicate
+from ...cluster.gossip.members import REPLICA
+from ...cluster.gossip.replication import Replication, Verdict
+from ...cluster.gossip.view import ALLOWED_LAG_BYTES, ClusterView, ServerView
+from ...common.errors import SEE_STATUS, Playbook, Problem, Remedy
+from ...common.quorum import quorum
+from ...common.server_traits import can_replicate
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
+    from ...common.endpoint import Endpoint
 
 NOT_SETTLED, BEHIND, OTHERS_AWAY = "not-settled", "behind", "others-away"
 ByNode = t.Mapping["Endpoint", int]  # the key is that of gossip

@@ -14,27 +14,15 @@ import time
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import (
-    election,
-    members,
-    replication,
-    timeline,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    SEE_STATUS,
-    Again,
-    EventStoreError,
-    Problem,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions
+from ...cluster.gossip import election, members, replication, timeline
+from ...cluster.gossip.view import ClusterView
+from ...common.errors import SEE_STATUS, Again, EventStoreError, Problem, Remedy, ServiceError
+from ...common.wait import wait_until
+from . import conditions
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ServerView
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
+    from ...cluster.gossip.view import ServerView
+    from ...common.endpoint import Endpoint
 
 RESIGN = "/admin/node/resign"
 PRIORITY = "/admin/node/priority/{}"

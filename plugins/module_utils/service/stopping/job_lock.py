@@ -11,33 +11,18 @@ import contextlib
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election, query, view
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import READ_ONLY, REPLICA
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.replica_lag import Meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    GossipError,
-    Playbook,
-    Problem,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import drop_suffix
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.claim import Claim
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.lease import (
-    LEASE_S,
-    LeaseClient,
-    LeaseHeld,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.restart_lock import (
-    ByClaim,
-    ByLease,
-    Exclusion,
-    report_rival,
-)
+from ...cluster.gossip import election, query, view
+from ...cluster.gossip.members import READ_ONLY, REPLICA
+from ...cluster.gossip.replica_lag import Meter
+from ...common.endpoint import Endpoint
+from ...common.errors import GossipError, Playbook, Problem, Remedy, ServiceError
+from ...common.versions import drop_suffix
+from ...common.wait import wait_until
+from . import conditions
+from .claim import Claim
+from .lease import LEASE_S, LeaseClient, LeaseHeld
+from .peers import ClusterClient
+from .restart_lock import ByClaim, ByLease, Exclusion, report_rival
 
 # The claim of a machine that has lost power is in the kernels for up to 70 s.
 CLAIM_WAIT_S = 75.0

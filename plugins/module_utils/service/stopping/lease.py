@@ -15,15 +15,12 @@ import typing as t
 from concurrent.futures import Future, ThreadPoolExecutor, as_completed, wait
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError, Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import client
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import (
-    make_printable,
-    parse_json,
-)
+from ...common.errors import GossipError, Problem, ServiceError
+from ...common.http import client
+from ...common.untrusted_input import make_printable, parse_json
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
+    from ...common.endpoint import Endpoint
 
 PATH = "/lease"
 MAX_S = 3600.0

@@ -7,21 +7,16 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query, view
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.replication import Replication
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    ConfigError,
-    FormatError,
-    Problem,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.sweep import Access, Request, Sweeper
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import loading
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import NodeData
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.cluster_options import ClusterOptions
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.lease import LeaseClient
+from ...cluster.gossip import query, view
+from ...cluster.gossip.replication import Replication
+from ...common.errors import ConfigError, FormatError, Problem, ServiceError
+from ...common.http.sweep import Access, Request, Sweeper
+from ...common.untrusted_input import parse_json
+from ...config.certificates import loading
+from ...database.identity import NodeData
+from . import conditions
+from .cluster_options import ClusterOptions
+from .lease import LeaseClient
 
 SWEEP_TIMEOUT_S = 2.0
 OPTIONS = "/info/options"

@@ -14,25 +14,20 @@ import time
 import typing as t
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election, replication
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watch
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.claim import PORTS, Claim
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.lease import LEASE_S, MAX_S, LeaseHeld
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.rejoin import RejoinWait
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.restart_lock import (
-    ByClaim,
-    ByLease,
-    Exclusion,
-    report_rival,
-)
+from ...cluster.gossip import election, replication
+from ...cluster.gossip.timeline import Watch
+from ...cluster.gossip.view import ClusterView
+from ...common.errors import Problem, ServiceError
+from ...common.wait import wait_until
+from . import conditions
+from .claim import PORTS, Claim
+from .lease import LEASE_S, MAX_S, LeaseHeld
+from .rejoin import RejoinWait
+from .restart_lock import ByClaim, ByLease, Exclusion, report_rival
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
+    from ...common.endpoint import Endpoint
+    from .peers import ClusterClient
 
 # A cluster must be stable for so long before a stop: the next election came 1.0 s after that of a rejoin, and a node
 # exited 1.6 s later (measured on 5.0.11).

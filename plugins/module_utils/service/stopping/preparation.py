@@ -9,17 +9,17 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import backlogs, group_health, nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.groups import Groups, Name
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election, timeline
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import handover
+from ...cluster.admin import backlogs, group_health, nodes
+from ...cluster.admin.client import Admin
+from ...cluster.admin.groups import Groups, Name
+from ...cluster.gossip import election, timeline
+from ...common.errors import Again, EventStoreError
+from . import handover
 
 if t.TYPE_CHECKING:
     import ssl
 
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView, ServerView
+    from ...cluster.gossip.view import ClusterView, ServerView
 
 # These operations replace the data or follow a disaster, so a backlog must not prevent their full stop.
 _RECOVERIES = ("restore", "clone", "promote", "migrate")

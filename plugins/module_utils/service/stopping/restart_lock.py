@@ -6,14 +6,14 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.lease import LeaseHeld
+from ...common.errors import Problem
+from ...common.wait import wait_until
+from .lease import LeaseHeld
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.claim import Claim
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.lease import LeaseClient
+    from ...common.endpoint import Endpoint
+    from .claim import Claim
+    from .lease import LeaseClient
 
 
 class Exclusion(t.Protocol):

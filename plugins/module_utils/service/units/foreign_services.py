@@ -15,19 +15,19 @@ import typing as t
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy, Shell
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory, history_marker
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree, server_start
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_unit, unit_start
+from ...common import server_traits
+from ...common.data_files import WRITER
+from ...common.errors import Playbook, Problem, Remedy, Shell
+from ...database import data_directory, history_marker
+from ...host import procfs, programs
+from ...host.files import locations
+from ..providers import systemd
+from ..running import data, process_tree, server_start
+from ..starting.place import Place
+from . import foreign_unit, unit_start
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
+    from ...config.effective import Effective
 
 TAKE_OVER = Playbook("take_over")
 _EXECUTABLES = {traits.unit: traits.executable for traits in map(server_traits.traits, server_traits.SAMPLES)}

@@ -17,8 +17,8 @@ import shlex
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from ...host import procfs, programs
+from ..providers import systemd
 
 OPEN_FILES = 32768  # LimitNOFILE of the collection's units
 SHOWN_PROGRAMS = 5

@@ -15,33 +15,18 @@ import typing as t
 from dataclasses import dataclass
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    EventStoreError,
-    Remedy,
-    ServiceError,
-    Shell,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import OWN_SERVICE
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import mono, procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
-    discovery,
-    process_tree,
-    server_start,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.server_start import Start
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import (
-    foreign_services,
-    foreign_unit,
-    program_version,
-    unit_name,
-    unit_start,
-)
+from ...common import server_traits
+from ...common.errors import EventStoreError, Remedy, ServiceError, Shell
+from ...common.sentences import OWN_SERVICE
+from ...config.options import option_set
+from ...host import mono, procfs
+from ..providers import systemd
+from ..running import discovery, process_tree, server_start
+from ..running.server_start import Start
+from . import foreign_services, foreign_unit, program_version, unit_name, unit_start
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import Effective
+    from ...config.effective import Effective
 
 _UNITS_S = {"d": 86400, "h": 3600, "min": 60, "s": 1}
 NOTES = Path("/var/lib/eventstore.cluster")  # not below /run, so that a boot does not forget them

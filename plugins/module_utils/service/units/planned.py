@@ -9,39 +9,23 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import sentences
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    EventStoreError,
-    Playbook,
-    Problem,
-    Remedy,
-    ServiceError,
-    Shell,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import (
-    ADOPT,
-    OWN_SERVICE,
-    WITHOUT_SYSTEMD,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, document, layers
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
-    MachinePlan,
-    NodePlan,
-    list_machine_servers,
-    read_service_name,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import INDEX_MAP
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.notes import read_if_exists
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree, server_start
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import place
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_services
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.foreign_services import Service
+from ...common import sentences
+from ...common.endpoint import Endpoint
+from ...common.errors import EventStoreError, Playbook, Problem, Remedy, ServiceError, Shell
+from ...common.sentences import ADOPT, OWN_SERVICE, WITHOUT_SYSTEMD
+from ...config import addresses, document, layers
+from ...config.options import VERSIONS, option_set
+from ...config.plan_types import MachinePlan, NodePlan, list_machine_servers, read_service_name
+from ...database import history_marker
+from ...database.data_directory import INDEX_MAP
+from ...host import procfs
+from ...host.files.notes import read_if_exists
+from ..providers import systemd
+from ..running import data, process_tree, server_start
+from ..starting import place
+from ..starting.place import Place
+from . import foreign_services
+from .foreign_services import Service
 
 # The options that say where data are.
 WHERE = ("Db", "Index", "MemDb")

@@ -12,11 +12,11 @@ import stat
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
+from ...common import server_traits
+from ...host import procfs, programs
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.server_start import Start
+    from ..running.server_start import Start
 
 NOBODY = 65534
 _OF_RUNTIME = re.compile("DOTNET_(ROOT.*|SYSTEM_GLOBALIZATION_.+|BUNDLE_.+|ROLL_FORWARD)|LD_LIBRARY_PATH|MONO_PATH")

@@ -17,10 +17,7 @@ import shlex
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.server_start import (
-    Start,
-    is_node_program,
-)
+from ..running.server_start import Start, is_node_program
 
 SCRIPT_BYTES = 65536
 MAX_SCRIPTS = 16  # scripts can source each other without end

@@ -6,11 +6,11 @@ from __future__ import annotations
 
 import os
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Remedy, ServiceError, Shell
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_services, foreign_unit
+from ...common.errors import Remedy, ServiceError, Shell
+from ...host import procfs
+from ..providers import systemd
+from ..running import process_tree
+from . import foreign_services, foreign_unit
 
 SUFFIX = ".service"
 LIST_UNITS = Remedy("To list the services", Shell("", "systemctl list-units --all --type=service"))

@@ -9,12 +9,12 @@ import os
 import shutil
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import unit_start
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.start_script import UNKNOWN
+from ...host import accounts
+from . import unit_start
+from .start_script import UNKNOWN
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.server_start import Start
+    from ..running.server_start import Start
 
 # The directives that make systemd create a directory, and where it does so.
 _MADE_BELOW = {

@@ -15,13 +15,13 @@ import typing as t
 from dataclasses import replace
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import server_start
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.server_start import Start
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_unit, start_script
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.start_script import UNKNOWN
+from ...common.errors import ServiceError
+from ...host import procfs
+from ..providers import systemd
+from ..running import server_start
+from ..running.server_start import Start
+from . import foreign_unit, start_script
+from .start_script import UNKNOWN
 
 Lines = t.Mapping[str, t.Sequence[str]]
 Texts = t.Mapping[Path, str]

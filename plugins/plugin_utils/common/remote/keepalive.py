@@ -14,8 +14,8 @@ import subprocess
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
+from .. import ansible_internals
+from . import notes
 
 # TCP doubles its pauses, so after a gap of 30 s it can stay silent for as long again. These values give it 70 s.
 # sshd answers keepalives itself, so a long, silent task is not affected.

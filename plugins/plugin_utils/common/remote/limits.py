@@ -16,7 +16,7 @@ import typing as t
 from concurrent.futures import Future
 from concurrent.futures import TimeoutError as NotDone
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
+from ....module_utils.common import meter
 
 if t.TYPE_CHECKING:
     from types import FrameType

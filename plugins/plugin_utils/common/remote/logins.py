@@ -12,9 +12,9 @@ from ansible.errors import AnsibleError
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.plugins.loader import become_loader
 
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import keepalive
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
+from .. import ansible_internals
+from ..vaulted import decrypt
+from . import keepalive
 
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 

@@ -14,8 +14,8 @@ import typing as t
 
 from ansible import constants
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
+from ....module_utils.common.errors import ServiceError
+from ....module_utils.host.coordination import RunState
 
 # For so long no task waits again for a machine that did not answer.
 DOWN_S = 30.0

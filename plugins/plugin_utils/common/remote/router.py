@@ -15,21 +15,16 @@ import time
 import typing as t
 from concurrent import futures
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import client, relay, tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.sweep import (
-    UNREACHABLE,
-    Request,
-    Result,
-    Sweeper,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.limits import Job
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.relays import SHORT_LOGIN_S, Down, Relay
+from ....module_utils.common.errors import GossipError
+from ....module_utils.common.http import client, relay, tls
+from ....module_utils.common.http.sweep import UNREACHABLE, Request, Result, Sweeper
+from ....module_utils.common.sentences import group_by_statement
+from . import notes
+from .limits import Job
+from .relays import SHORT_LOGIN_S, Down, Relay
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
+    from ....module_utils.common.endpoint import Endpoint
 
 VARIABLE = "eventstore_query_from"
 AUTO, CONTROLLER, MACHINES = CHOICES = ("auto", "controller", "machines")

@@ -10,21 +10,12 @@ import functools
 import threading
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import client
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import (
-    HostVars,
-    Login,
-    read_all_hosts,
-)
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.relays import Relay
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.router import (
-    AUTO,
-    CHOICES,
-    VARIABLE,
-    Router,
-)
+from ....module_utils.common.endpoint import Endpoint
+from ....module_utils.common.errors import ConfigError
+from ....module_utils.common.http import client
+from .logins import HostVars, Login, read_all_hosts
+from .relays import Relay
+from .router import AUTO, CHOICES, VARIABLE, Router
 
 # The variables that tell the address of a machine if no endpoint names its host.
 _ADDRESSES = ("eventstore_int_ip", "eventstore_ext_ip", "eventstore_advertise_host", "ansible_host")

@@ -8,31 +8,19 @@ import dataclasses
 import textwrap
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    Problem,
-    Remedy,
-    end_sentence,
-    join_list,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import MAX_NAMES
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import old_index
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import matrix, support
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import catalog
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.catalog import Obstacle
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.clients import (
-    Client,
-    merge_clients,
-    name_client,
-)
+from ....common.errors import Again, Problem, Remedy, end_sentence, join_list
+from ....common.sentences import MAX_NAMES
+from ....common.untrusted_input import make_printable
+from ....common.versions import Version
+from ....database import old_index
+from .. import matrix, support
+from . import catalog
+from .catalog import Obstacle
+from .clients import Client, merge_clients, name_client
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.log_checks import LogScan
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.node_checks import (
-        NodeAnswers,
-    )
+    from .log_checks import LogScan
+    from .node_checks import NodeAnswers
 
 ACCEPT = "accept_loss"
 LOSS, NOTICES, LATER = "Can lose data", "Notices", "For a later upgrade"

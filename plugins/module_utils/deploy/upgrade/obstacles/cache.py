@@ -10,18 +10,14 @@ import json
 import typing as t
 import zlib
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.metadata import Metadata
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.survey import (
-    Checkpoint,
-    Survey,
-    Transaction,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
+from ....host.files import atomic
+from .metadata import Metadata
+from .survey import Checkpoint, Survey, Transaction
 
 if t.TYPE_CHECKING:
     from pathlib import Path
 
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
+    from ....database.log.reader import Log
 
 FORMAT = 1  # raise it when a survey collects anything else; a file of another format is ignored
 

@@ -7,8 +7,8 @@ from __future__ import annotations
 import dataclasses
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import clients
+from ....common.errors import Problem
+from . import clients
 
 
 class Obstacle(t.NamedTuple):

@@ -12,13 +12,13 @@ import os
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ....common import server_traits
+from ....host import procfs
 
 if t.TYPE_CHECKING:
     from pathlib import Path
 
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
+    from ....common.endpoint import Endpoint
 
 PROTO3, TCP_LICENSED = "22.6.0", "24.2.0"
 NODE_LIBRARY = (

@@ -12,24 +12,16 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.javascript import extract_code
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import contents
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import ALIGNED_VERSION
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, UNIX_EPOCH
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import LARGEST_NUMBERS
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.old_index import FIRST_FORMAT
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import catalog
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.cache import (
-    load_survey,
-    save_survey,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.survey import (
-    MOST_NAMES,
-    Checkpoint,
-    Survey,
-    extend_survey,
-)
+from ....cluster.admin.javascript import extract_code
+from ....database import contents
+from ....database.chunk_files import ALIGNED_VERSION
+from ....database.log.points import SECOND, UNIX_EPOCH
+from ....database.log.reader import Log
+from ....database.log.records import LARGEST_NUMBERS
+from ....database.old_index import FIRST_FORMAT
+from . import catalog
+from .cache import load_survey, save_survey
+from .survey import MOST_NAMES, Checkpoint, Survey, extend_survey
 
 NICE = 10  # the server comes first
 SAMPLE = 100  # of the hard-deleted streams

@@ -8,15 +8,8 @@ import codecs
 import functools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.deletions import (
-    TRUNCATE_BEFORE,
-    parse_metadata,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import (
-    JSON,
-    LARGEST_NUMBERS,
-    Record,
-)
+from ....database.log.deletions import TRUNCATE_BEFORE, parse_metadata
+from ....database.log.records import JSON, LARGEST_NUMBERS, Record
 
 _LIMITS = (TRUNCATE_BEFORE, "$maxCount", "$maxAge")
 _INTEGERS = (*_LIMITS, "$cacheControl")

@@ -9,24 +9,19 @@ import typing as t
 from pathlib import Path
 from urllib.parse import quote
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import projections
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_newer
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import catalog
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.clients import (
-    Client,
-    find_on_host,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.log_checks import (
-    name_skipped_event,
-)
+from ....cluster.admin import projections
+from ....cluster.admin.client import Admin
+from ....cluster.gossip.view import Target
+from ....common.endpoint import Endpoint
+from ....common.errors import FormatError
+from ....common.untrusted_input import parse_json
+from ....common.versions import is_newer
+from . import catalog
+from .clients import Client, find_on_host
+from .log_checks import name_skipped_event
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.sweep import Result
+    from ....common.http.sweep import Result
 
 GONE = 410
 MANY_S = 30.0  # for all requests about the streams or the groups together

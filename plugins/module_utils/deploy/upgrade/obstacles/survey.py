@@ -14,31 +14,14 @@ import typing as t
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.deletions import (
-    METADATA,
-    is_housekeeping,
-    parse_metadata,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.page_cache import spare_cache
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import WINDOW_BYTES, Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import (
-    COMMIT,
-    COMMITTED,
-    DATA,
-    DELETES,
-    ENDS,
-    EPOCH,
-    JSON,
-    Record,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.metadata import (
-    Metadata,
-    admits_everyone,
-    read_metadata,
-)
+from ....common import meter
+from ....common.errors import FormatError
+from ....common.untrusted_input import parse_json
+from ....database.log.deletions import METADATA, is_housekeeping, parse_metadata
+from ....database.log.page_cache import spare_cache
+from ....database.log.reader import WINDOW_BYTES, Log
+from ....database.log.records import COMMIT, COMMITTED, DATA, DELETES, ENDS, EPOCH, JSON, Record
+from .metadata import Metadata, admits_everyone, read_metadata
 
 MOST_NAMES = 50_000  # in each table of a survey, except that of metadata
 LARGE_APPEND_BYTES = 1024 * 1024  # the default of MaxAppendSize

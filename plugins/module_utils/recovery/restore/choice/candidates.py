@@ -11,41 +11,20 @@ import os
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    ConfigError,
-    EventStoreError,
-    FormatError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_checks, scavenge_safety
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import read_checkpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import ASIDE as ASIDE_PREFIX
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import PROPOSAL
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.emptiness import is_empty, is_of_client
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import (
-    LISTED_EPOCHS,
-    UNKNOWN_HISTORY,
-    EpochStart,
-    History,
-    Lineage,
-    LineageFacts,
-    Stamp,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import search
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import (
-    Point,
-    format_time,
-    read_time,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log, format_finding
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import EPOCH, Record
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.summary import EventFacts, describe_event
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import (
-    ASIDE,
-    BACKUP,
-    Source,
-    share_cache,
-)
+from ....common.errors import ConfigError, EventStoreError, FormatError
+from ....database import chunk_checks, scavenge_safety
+from ....database.checkpoints import read_checkpoint
+from ....database.data_directory import ASIDE as ASIDE_PREFIX
+from ....database.data_directory import PROPOSAL
+from ....database.emptiness import is_empty, is_of_client
+from ....database.findings import Finding
+from ....database.lineage import LISTED_EPOCHS, UNKNOWN_HISTORY, EpochStart, History, Lineage, LineageFacts, Stamp
+from ....database.log import search
+from ....database.log.points import Point, format_time, read_time
+from ....database.log.reader import Log, format_finding
+from ....database.log.records import EPOCH, Record
+from ....database.log.summary import EventFacts, describe_event
+from .sources import ASIDE, BACKUP, Source, share_cache
 
 SEARCHED_RECORDS = 10_000  # for the last event of a client
 

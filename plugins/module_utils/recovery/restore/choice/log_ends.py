@@ -6,16 +6,13 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import emptiness, history_marker
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History, Lineage
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import read_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.summary import EventFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import candidates
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import (
-    Source,
-    share_cache,
-)
+from ....common.errors import FormatError
+from ....database import emptiness, history_marker
+from ....database.lineage import History, Lineage
+from ....database.log.points import read_time
+from ....database.log.summary import EventFacts
+from . import candidates
+from .sources import Source, share_cache
 
 
 class LogEnd(t.TypedDict):

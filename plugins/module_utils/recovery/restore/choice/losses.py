@@ -8,22 +8,16 @@ import contextlib
 import functools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, Playbook
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import CommonEnd, Lineage
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import messages, summary
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.chunks import open_chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import (
-    CutFacts,
-    find_records_end,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import (
-    Source,
-    share_cache,
-)
+from ....common import meter
+from ....common.errors import FormatError, Playbook
+from ....common.space import format_byte_size
+from ....database.lineage import CommonEnd, Lineage
+from ....database.log import messages, summary
+from ....database.log.chunks import open_chunk
+from ....database.log.points import format_time
+from ....database.log.reader import Log
+from .candidates import CutFacts, find_records_end
+from .sources import Source, share_cache
 
 if t.TYPE_CHECKING:
     from pathlib import Path

@@ -12,35 +12,13 @@ import enum
 import os
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    ConfigError,
-    Playbook,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import (
-    History,
-    find_last_promotion,
-    is_history_begun_between,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, format_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.search import AMBIGUOUS
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import (
-    Candidate,
-    CutFacts,
-    Offer,
-    Progress,
-    Survey,
-    has_other_last_record,
-    list_candidates,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import (
-    ASIDE,
-    BACKUP,
-    NODE,
-)
+from ....common.errors import Again, ConfigError, Playbook, Remedy, ServiceError
+from ....database.backup_manifest import BackupName
+from ....database.lineage import History, find_last_promotion, is_history_begun_between
+from ....database.log.points import Point, format_time
+from ....database.log.search import AMBIGUOUS
+from .candidates import Candidate, CutFacts, Offer, Progress, Survey, has_other_last_record, list_candidates
+from .sources import ASIDE, BACKUP, NODE
 
 NOT_IN_LOG, SCAVENGED = "point-not-in-log", "point-scavenged"
 REFUSED = "Nothing was restored"

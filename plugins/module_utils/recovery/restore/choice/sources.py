@@ -11,25 +11,16 @@ import typing as t
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    data_directory,
-    exchange,
-    history_marker,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import ORIGINAL_HISTORY, History
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import read_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Cache, Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import (
-    DB,
-    INDEX,
-    format_time,
-    locate_data_directories,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.node_backup import require_readable
+from ....common import data_files
+from ....common.errors import ServiceError
+from ....database import data_directory, exchange, history_marker
+from ....database.backup_manifest import Backup
+from ....database.lineage import ORIGINAL_HISTORY, History
+from ....database.log.points import read_time
+from ....database.log.reader import Cache, Log
+from ....database.move_aside import DB, INDEX, format_time, locate_data_directories
+from ...backup import store
+from ...backup.node_backup import require_readable
 
 BACKUP, NODE, ASIDE = "backup", "node", "aside"
 REPOSITORY = "the repository"  # in place of the name of a host

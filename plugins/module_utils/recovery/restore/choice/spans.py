@@ -7,23 +7,16 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import scavenge_safety
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import Stamp, is_history_begun_between
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import (
-    SECOND,
-    format_second,
-    format_time,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import list_bases
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import (
-    Source,
-    share_cache,
-)
+from ....common.errors import FormatError
+from ....database import scavenge_safety
+from ....database.lineage import Stamp, is_history_begun_between
+from ....database.log.points import SECOND, format_second, format_time
+from .candidates import list_bases
+from .sources import Source, share_cache
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import Record
+    from ....database.log.reader import Log
+    from ....database.log.records import Record
 
 
 class Span(t.TypedDict):

@@ -6,22 +6,15 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Problem, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, format_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import losses, source_choice
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import (
-    Candidate,
-    CutFacts,
-    list_candidates,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import ASIDE, NODE
+from ....common.errors import Again, Problem, Remedy
+from ....database.log.points import Point, format_time
+from ....database.restore_name import RestoreName
+from . import losses, source_choice
+from .candidates import Candidate, CutFacts, list_candidates
+from .sources import ASIDE, NODE
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import (
-        Offer,
-        Survey,
-    )
+    from .candidates import Offer, Survey
 
 
 class HostLogs(t.TypedDict):

@@ -11,30 +11,15 @@ import collections
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    EventStoreError,
-    Playbook,
-    Remedy,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory, history_marker
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import CommonEnd, Relation
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, read_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.routes import list_restore_commands
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import (
-    candidates,
-    source_choice,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import (
-    Candidate,
-    Progress,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import (
-    Source,
-    can_start_with,
-    list_asides,
-)
+from ....common import data_files
+from ....common.errors import Again, EventStoreError, Playbook, Remedy
+from ....database import data_directory, history_marker
+from ....database.lineage import CommonEnd, Relation
+from ....database.log.points import Point, read_time
+from ....deploy.upgrade.routes import list_restore_commands
+from . import candidates, source_choice
+from .candidates import Candidate, Progress
+from .sources import Source, can_start_with, list_asides
 
 _ANY_END = Point(0, is_time=False, aside=data_directory.ASIDE)
 

@@ -15,13 +15,9 @@ import typing as t
 import zlib
 from dataclasses import dataclass, field, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    EventStoreError,
-    FormatError,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+from ....common import data_files
+from ....common.errors import EventStoreError, FormatError, ServiceError
+from ....database import (
     backup_manifest,
     chunk_files,
     data_directory,
@@ -31,43 +27,22 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     old_index,
     scavenge_safety,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import (
-    CHASER,
-    EPOCH,
-    TRUNCATE,
-    read_checkpoint,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import PROPOSAL
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_second
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import (
-    keys,
-    node_copy,
-    source_node,
-    store,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import describe_kept
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.source_choice import REFUSED
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import (
-    BACKUP,
-    Source,
-    list_sources,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import file_checks
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.pieces import (
-    Piece,
-    cut_chunk,
-    sample,
-)
+from ....database.checkpoints import CHASER, EPOCH, TRUNCATE, read_checkpoint
+from ....database.chunk_files import Chunk
+from ....database.data_directory import PROPOSAL
+from ....database.file_key import FileKey
+from ....database.log.points import format_second
+from ....database.log.reader import Log
+from ....database.move_aside import DB, INDEX
+from ...backup import keys, node_copy, source_node, store
+from ..choice.candidates import describe_kept
+from ..choice.source_choice import REFUSED
+from ..choice.sources import BACKUP, Source, list_sources
+from . import file_checks
+from .pieces import Piece, cut_chunk, sample
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import (
-        CutFacts,
-        Offer,
-    )
+    from ..choice.candidates import CutFacts, Offer
 
 
 class CutSources(t.NamedTuple):

@@ -18,27 +18,15 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import canary
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.users import (
-    DISABLED,
-    PRESENT,
-    Users,
-    Wanted,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    FormatError,
-    GossipError,
-    Playbook,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import read_settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+from ....cluster.admin import canary
+from ....cluster.admin.client import Admin
+from ....cluster.admin.users import DISABLED, PRESENT, Users, Wanted
+from ....common import data_files
+from ....common.errors import Again, FormatError, GossipError, Playbook, Remedy, ServiceError
+from ....common.untrusted_input import parse_json
+from ....common.wait import wait_until
+from ....config.settings import read_settings
+from ....database import (
     backup_manifest,
     checkpoints,
     contents,
@@ -48,23 +36,18 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     index_rewind,
     move_aside,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import (
-    keys,
-    node_copy,
-    store,
-    trial_start,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.blueprint import Blueprint
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.pieces import Piece, sample
+from ....database.disk import LOCAL
+from ....database.file_key import FileKey
+from ....database.move_aside import DB, INDEX
+from ....host.files import state_files
+from ...backup import keys, node_copy, store, trial_start
+from .blueprint import Blueprint
+from .pieces import Piece, sample
 
 if t.TYPE_CHECKING:
     import ssl
 
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
+    from ....cluster.gossip.view import Target
 
 NODE = "clone"  # in the names of these backups
 # On the data disk, for the hard links. With this name, the next restore deletes what a killed run has left.

@@ -6,9 +6,9 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Problem, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.node_copy import RESERVE_BYTES
+from ....common.errors import Again, Problem, Remedy
+from ....common.space import format_byte_size
+from ...backup.node_copy import RESERVE_BYTES
 
 NO_SPACE = "restore-space"
 _MAKE_ROOM = "Add space, or remove before-restore directories. They may hold the only copy of some events"

@@ -15,18 +15,18 @@ import typing as t
 import zlib
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, checkpoints, disk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import BACKUP, Source
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import blueprint
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.blueprint import Blueprint
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.pieces import Piece
+from ....common import data_files
+from ....database import backup_manifest, checkpoints, disk
+from ....database.file_key import FileKey
+from ....database.move_aside import DB
+from ...backup import node_copy, store
+from ..choice.sources import BACKUP, Source
+from . import blueprint
+from .blueprint import Blueprint
+from .pieces import Piece
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import Offer
+    from ..choice.candidates import Offer
 
 
 def derive(backups: store.Store, new: backup_manifest.Backup, offer: Offer, sources: t.Iterable[Source]) -> bool:

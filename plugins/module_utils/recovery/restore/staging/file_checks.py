@@ -8,21 +8,12 @@ import os
 import zlib
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import blame_file
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import disk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.verifying_read import (
-    Checksums,
-    ServerChecksum,
-    read_blocks,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX, DataDirectories
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.pieces import (
-    END_BYTES,
-    NO_CRC,
-    Piece,
-    sample,
-)
+from ....common.errors import blame_file
+from ....database import disk
+from ....database.integrity import last_verification
+from ....database.integrity.verifying_read import Checksums, ServerChecksum, read_blocks
+from ....database.move_aside import DB, INDEX, DataDirectories
+from .pieces import END_BYTES, NO_CRC, Piece, sample
 
 
 class Check:

@@ -7,11 +7,11 @@ from __future__ import annotations
 import enum
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.explanations import explain, explain_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
+from ....common.explanations import explain, explain_files
+from ....database.file_key import FileKey
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.file_reuse import Delta
+    from .file_reuse import Delta
 
 
 class _Fate(enum.Enum):

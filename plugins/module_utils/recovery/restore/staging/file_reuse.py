@@ -20,8 +20,8 @@ import typing as t
 from dataclasses import replace
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+from ....common.errors import FormatError
+from ....database import (
     chunk_files,
     data_directory,
     history_marker,
@@ -30,22 +30,18 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     old_index,
     scavenge_safety,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import DataDirectory
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.chunks import read_chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import read_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX, DataDirectories
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import losses
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import file_checks
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.blueprint import Blueprint
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.pieces import (
-    END_BYTES,
-    Piece,
-    sample,
-)
+from ....database.chunk_files import Chunk
+from ....database.data_directory import DataDirectory
+from ....database.file_key import FileKey
+from ....database.lineage import History
+from ....database.log.chunks import read_chunk
+from ....database.log.points import read_time
+from ....database.log.reader import Log
+from ....database.move_aside import DB, INDEX, DataDirectories
+from ..choice import losses
+from . import file_checks
+from .blueprint import Blueprint
+from .pieces import END_BYTES, Piece, sample
 
 _EMPTY_CHUNK_BYTES = 4096
 _FIRST_VERSION = ".000000"  # a scavenge or a redaction raises the version in the name of a chunk

@@ -8,10 +8,10 @@ import collections
 import os
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, exchange, move_aside
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import Disk, Wanted
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX, DataDirectories
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store
+from ....database import backup_manifest, exchange, move_aside
+from ....database.disk import Disk, Wanted
+from ....database.move_aside import DB, INDEX, DataDirectories
+from ...backup import node_copy, store
 
 
 def look(data_dirs: DataDirectories, backup: backup_manifest.Backup, disk: Disk) -> None:

@@ -6,9 +6,9 @@ from __future__ import annotations
 
 import resource
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from ....common import server_traits
+from ....common.errors import Problem, ServiceError
+from ....service.providers import systemd
 
 USUAL_LIMIT = 1024
 OTHER_FILES = 100  # a node has at least so many more open: libraries, index tables and connections

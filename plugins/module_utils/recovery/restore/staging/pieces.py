@@ -9,9 +9,9 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files, contents, identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.links import open_file
+from ....database import chunk_files, contents, identity
+from ....database.chunk_files import Chunk
+from ....host.files.links import open_file
 
 END_BYTES, INNER_BYTES = identity.HEADER_BYTES, 512
 _RANGE_BYTES = 18  # of a chunk's header: its format, its numbers and whether it is scavenged, but not its GUID

@@ -8,17 +8,12 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    Playbook,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files, gate
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
+from ....common.errors import Again, Playbook, Remedy, ServiceError
+from ....database import chunk_files, gate
+from ....database.file_key import FileKey
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.pieces import Piece
+    from .pieces import Piece
 
 SCAVENGED_MEANWHILE = "restore-scavenged"
 

@@ -15,38 +15,20 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files, meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.explanations import explain_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    checkpoints,
-    contents,
-    data_directory,
-    disk,
-    exchange,
-    gate,
-    index_rewind,
-    move_aside,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX, DataDirectories
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, directories
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import (
-    file_checks,
-    file_reasons,
-    file_reuse,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.blueprint import Blueprint
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.costs import (
-    NO_SPACE,
-    Cost,
-    DiskUse,
-    count_beyond_reserve,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.pieces import Piece, sample
+from ....common import data_files, meter
+from ....common.errors import FormatError, ServiceError
+from ....common.explanations import explain_files
+from ....database import checkpoints, contents, data_directory, disk, exchange, gate, index_rewind, move_aside
+from ....database.disk import LOCAL
+from ....database.file_key import FileKey
+from ....database.integrity import last_verification
+from ....database.move_aside import DB, INDEX, DataDirectories
+from ....host.files import atomic, directories
+from ...backup import node_copy
+from . import file_checks, file_reasons, file_reuse
+from .blueprint import Blueprint
+from .costs import NO_SPACE, Cost, DiskUse, count_beyond_reserve
+from .pieces import Piece, sample
 
 FILTER, FILTER_CHECKPOINT = "stream-existence", "streamExistenceFilter.chk"
 PART = "incoming.part"

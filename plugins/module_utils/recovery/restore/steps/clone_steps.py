@@ -11,15 +11,13 @@ from __future__ import annotations
 import dataclasses
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import Result
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import blueprint
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.coordinator import (
-    RestoreCoordinator,
-)
+from ....host.coordination import Result
+from ..staging import blueprint
+from .coordinator import RestoreCoordinator
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import NodePlan
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.plan import RestorePlan
+    from ....config.plan_types import NodePlan
+    from .plan import RestorePlan
 
 
 _NAMED_BACKUP, _TARGET = "clone named backup", "clone target"  # in the state of the run, for the second half

@@ -15,51 +15,26 @@ import dataclasses
 import statistics
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    EventStoreError,
-    Playbook,
-    Remedy,
-    ServiceError,
-    read_problem,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.explanations import explain
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import (
-    Arguments,
-    ModuleFailed,
-    Result,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import target_choice, undo
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import (
-    blueprint,
-    costs,
-    scavenged_sources,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import (
-    cut_task,
-    outcome,
-    planner,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.offsite import Offsite
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.run import (
-    CONTROLLER,
-    Comparison,
-    RestoreRun,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_files import CORRUPT
+from ....common.errors import EventStoreError, Playbook, Remedy, ServiceError, read_problem
+from ....common.explanations import explain
+from ....database import move_aside
+from ....database.backup_manifest import BackupName
+from ....database.restore_name import RestoreName
+from ....host.coordination import Arguments, ModuleFailed, Result
+from ...backup import store
+from ..choice import target_choice, undo
+from ..staging import blueprint, costs, scavenged_sources
+from ..stored.stored_files import CORRUPT
+from . import cut_task, outcome, planner
+from .offsite import Offsite
+from .run import CONTROLLER, Comparison, RestoreRun
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import NodePlan
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import (
-        Offer,
-        Survey,
-    )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.plan import RestorePlan
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.resumption import Nodes
+    from ....cluster.gossip.types import ClusterFacts
+    from ....config.plan_types import NodePlan
+    from ..choice.candidates import Offer, Survey
+    from .plan import RestorePlan
+    from .resumption import Nodes
 
 # The choices of the option step of es_restore_step. Only a clone has draft; see clone_steps.py.
 PLANNING_STEPS = ("look", "decide", "survey", "download", "describe", "measure", "approve")

@@ -7,33 +7,13 @@ from __future__ import annotations
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory, history_marker
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import (
-    Point,
-    parse_point,
-    read_time,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import (
-    candidates,
-    log_ends,
-    losses,
-    spans,
-    target_choice,
-    undo,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import (
-    ASIDE,
-    BACKUP,
-    can_start_with,
-    list_node_sources,
-    list_sources,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import (
-    blueprint,
-    derived_backup,
-)
+from ....common.errors import EventStoreError
+from ....database import data_directory, history_marker
+from ....database.log.points import Point, parse_point, read_time
+from ...backup import node_copy, store
+from ..choice import candidates, log_ends, losses, spans, target_choice, undo
+from ..choice.sources import ASIDE, BACKUP, can_start_with, list_node_sources, list_sources
+from ..staging import blueprint, derived_backup
 
 Params = t.Mapping[str, t.Any]
 Result = dict[str, t.Any]

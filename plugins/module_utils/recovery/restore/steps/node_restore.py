@@ -8,18 +8,13 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election, query, view
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    SEE_STATUS,
-    EventStoreError,
-    Playbook,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Settings, read_settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+from ....cluster.gossip import election, query, view
+from ....common import data_files
+from ....common.errors import SEE_STATUS, EventStoreError, Playbook, ServiceError
+from ....common.space import format_byte_size
+from ....config.options import option_set
+from ....config.settings import Settings, read_settings
+from ....database import (
     backup_manifest,
     checkpoints,
     data_directory,
@@ -32,37 +27,19 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     old_index,
     scavenge_note,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL, Disk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.linked_index import warn_of_linked_index
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import (
-    keys,
-    mounts,
-    node_copy,
-    source_node,
-    store,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.node_backup import (
-    is_upgradable,
-    leave_out_misread_index,
-    require_readable,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import list_asides
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import (
-    blueprint,
-    file_checks,
-    full_copy,
-    open_files,
-    pieces,
-    scavenged_sources,
-    staged_files,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import planner
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import SWEEP_TIMEOUT_S
+from ....database.disk import LOCAL, Disk
+from ....database.file_key import FileKey
+from ....database.restore_name import RestoreName
+from ....host.files.linked_index import warn_of_linked_index
+from ....service.running import data
+from ....service.starting import holds
+from ....service.stopping.peers import SWEEP_TIMEOUT_S
+from ...backup import keys, mounts, node_copy, source_node, store
+from ...backup.node_backup import is_upgradable, leave_out_misread_index, require_readable
+from ..choice.sources import list_asides
+from ..staging import blueprint, file_checks, full_copy, open_files, pieces, scavenged_sources, staged_files
+from ..stored import stored_files
+from . import planner
 
 REFUSED = "Nothing was restored"
 ARCHIVE = "Archive"

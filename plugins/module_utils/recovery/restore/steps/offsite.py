@@ -21,34 +21,22 @@ import dataclasses
 import functools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError, read_problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, Result
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, download
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import (
-    source_choice,
-    target_choice,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import SourceLog
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import REPOSITORY
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import blueprint
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.run import RestoreRun
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_task
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.point_search import (
-    Action,
-    Decision,
-    PointSearch,
-    Situation,
-    has_intact_copy,
-    refuse_early_end,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_reader import (
-    Description,
-)
+from ....common.errors import ServiceError, read_problem
+from ....database.restore_name import RestoreName
+from ....host.coordination import ModuleFailed, Result
+from ...backup import catalog, download
+from ...repository.log_name import LogName
+from ..choice import source_choice, target_choice
+from ..choice.candidates import SourceLog
+from ..choice.sources import REPOSITORY
+from ..staging import blueprint
+from ..stored import stored_task
+from ..stored.point_search import Action, Decision, PointSearch, Situation, has_intact_copy, refuse_early_end
+from ..stored.stored_reader import Description
+from .run import RestoreRun
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point
+    from ....database.log.points import Point
 
 
 class Offsite:

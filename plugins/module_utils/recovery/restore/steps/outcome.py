@@ -7,36 +7,27 @@ from __future__ import annotations
 import functools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.meter import format_duration
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.messages import format_event
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, read_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import Result
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import losses
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import CutFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.source_choice import (
-    name_directory,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.undo import (
-    advise_restore,
-    build_restore,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.request import RestoreRequest
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.run import (
-    Comparison,
-    HostReport,
-    RestoreRun,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import other_logs
+from ....common import server_traits
+from ....common.errors import Again, Playbook
+from ....common.meter import format_duration
+from ....config.options import option_set
+from ....database.backup_manifest import BackupName
+from ....database.log.messages import format_event
+from ....database.log.points import SECOND, read_time
+from ....database.restore_name import RestoreName
+from ....host.coordination import Result
+from ...repository.log_name import LogName
+from ..choice import losses
+from ..choice.candidates import CutFacts
+from ..choice.source_choice import name_directory
+from ..choice.undo import advise_restore, build_restore
+from ..stored import other_logs
+from .request import RestoreRequest
+from .run import Comparison, HostReport, RestoreRun
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import Offer
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.plan import RestorePlan
+    from ..choice.candidates import Offer
+    from .plan import RestorePlan
 
 
 _OLD_DATA = (

@@ -7,11 +7,11 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import REPOSITORY
+from ....common.space import format_byte_size
+from ..choice.sources import REPOSITORY
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import SourceLog
+    from ..choice.candidates import SourceLog
 
 
 @dataclass(frozen=True)

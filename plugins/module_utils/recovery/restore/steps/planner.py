@@ -8,41 +8,23 @@ import re
 import typing as t
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    Playbook,
-    Problem,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, format_second
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.lookup import LATEST
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import source_choice
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import (
-    has_other_last_record,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import (
-    ASIDE,
-    BACKUP,
-    NODE,
-    REPOSITORY,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import costs
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import resumption
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.plan import RestorePlan
+from ....common.errors import Again, Playbook, Problem, Remedy, ServiceError
+from ....database.backup_manifest import BackupName
+from ....database.lineage import History
+from ....database.log.points import SECOND, format_second
+from ....database.restore_name import RestoreName
+from ...backup.lookup import LATEST
+from ..choice import source_choice
+from ..choice.candidates import has_other_last_record
+from ..choice.sources import ASIDE, BACKUP, NODE, REPOSITORY
+from ..staging import costs
+from . import resumption
+from .plan import RestorePlan
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import (
-        Offer,
-        Survey,
-    )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.request import (
-        RestoreRequest,
-    )
+    from ....cluster.gossip.types import ClusterFacts
+    from ..choice.candidates import Offer, Survey
+    from .request import RestoreRequest
 
 _MOST_SOURCES_OF_A_HOST = 4
 _SOURCE_ORDER = (NODE, ASIDE, BACKUP)

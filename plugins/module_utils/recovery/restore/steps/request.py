@@ -7,8 +7,8 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, parse_point
+from ....common.errors import ConfigError
+from ....database.log.points import Point, parse_point
 
 
 @dataclass(frozen=True)

@@ -10,17 +10,11 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    ConfigError,
-    Playbook,
-    Problem,
-    Remedy,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import points
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
+from ....common.errors import Again, ConfigError, Playbook, Problem, Remedy
+from ....database.backup_manifest import BackupName
+from ....database.lineage import History
+from ....database.log import points
+from ....database.restore_name import RestoreName
 
 # What es_preflight has found on each node of the cluster, by HOST/NODE.
 Nodes = t.Mapping[str, t.Mapping[str, t.Any]]

@@ -10,38 +10,26 @@ import typing as t
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Remedy, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.explanations import explain
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import calls
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import target_choice
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import REPOSITORY
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.blueprint import Blueprint
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.plan import RestorePlan
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.other_logs import OtherLog
+from ....common.errors import Again, Remedy, ServiceError
+from ....common.explanations import explain
+from ....database import backup_manifest
+from ....host import calls
+from ...repository import settings
+from ..choice import target_choice
+from ..choice.sources import REPOSITORY
+from ..staging.blueprint import Blueprint
+from ..stored.other_logs import OtherLog
+from .plan import RestorePlan
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import NodePlan, Plan
-    from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import (
-        Arguments,
-        Hosts,
-        Result,
-        RunState,
-    )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import (
-        Offer,
-        Survey,
-    )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.target_choice import (
-        HostLogs,
-    )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.undo import Review
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.costs import Cost
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.planner import StagedFiles
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.request import (
-        RestoreRequest,
-    )
+    from ....config.plan_types import NodePlan, Plan
+    from ....host.coordination import Arguments, Hosts, Result, RunState
+    from ..choice.candidates import Offer, Survey
+    from ..choice.target_choice import HostLogs
+    from ..choice.undo import Review
+    from ..staging.costs import Cost
+    from .planner import StagedFiles
+    from .request import RestoreRequest
 
 CONTROLLER = ""  # in place of the name of a host
 _PLAN, _STAGED_CLONE = "restore plan", "restore staged clone"

@@ -10,13 +10,13 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Problem, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import RESTORE_UNFINISHED
+from ....common.errors import Again, Problem, Remedy
+from ....database.backup_manifest import BackupName
+from ....database.restore_name import RestoreName
+from ....service.starting.holds import RESTORE_UNFINISHED
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import Seen
+    from ....service.starting.holds import Seen
 
 _FINISH = "To finish it, which keeps all events"
 _SINCE = "all events written since"

@@ -4,11 +4,9 @@
 
 from __future__ import annotations
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import Result
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import undo
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.coordinator import (
-    RestoreCoordinator,
-)
+from ....host.coordination import Result
+from ..choice import undo
+from .coordinator import RestoreCoordinator
 
 
 class WindowsCoordinator(RestoreCoordinator):

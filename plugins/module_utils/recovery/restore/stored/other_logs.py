@@ -11,28 +11,22 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    CorruptionError,
-    FormatError,
-    Playbook,
-    StorageError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.emptiness import is_of_client
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import records
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.messages import format_event
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.summary import describe_event
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import segment_file, segments
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import EpochRange
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import Manifest
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import make_scratch
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.undo import advise_restore
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_logs
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_logs import StoredLog
+from ....common.errors import Again, CorruptionError, FormatError, Playbook, StorageError
+from ....database.emptiness import is_of_client
+from ....database.lineage import History
+from ....database.log import records
+from ....database.log.messages import format_event
+from ....database.log.points import format_time
+from ....database.log.summary import describe_event
+from ...repository import segment_file, segments
+from ...repository.competition import EpochRange
+from ...repository.manifest import Manifest
+from ...repository.rclone import make_scratch
+from ...repository.segments import Segment
+from ...repository.survey import Survey
+from ..choice.undo import advise_restore
+from . import stored_logs
+from .stored_logs import StoredLog
 
 _READ_SEGMENTS, _READ_BYTES = 32, 16 * 1024 * 1024  # at most, to find the last event of a log
 

@@ -12,48 +12,24 @@ import enum
 import functools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    CorruptionError,
-    Remedy,
-    ServiceError,
-    StorageError,
-    read_problem,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_time, read_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import (
-    losses,
-    source_choice,
-    target_choice,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import (
-    Candidate,
-    CutFacts,
-    Offer,
-    list_candidates,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import can_start_with
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.blueprint import Blueprint
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.preferences import (
-    Rule,
-    list_rules,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_files import CORRUPT
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_logs import suggest_name
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_reader import (
-    Description,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_task import (
-    AroundPoint,
-    FoundPoint,
-)
+from ....common.errors import Again, CorruptionError, Remedy, ServiceError, StorageError, read_problem
+from ....database.backup_manifest import BackupName
+from ....database.log.points import format_time, read_time
+from ....database.restore_name import RestoreName
+from ....host.coordination import ModuleFailed
+from ...repository.log_name import LogName
+from ..choice import losses, source_choice, target_choice
+from ..choice.candidates import Candidate, CutFacts, Offer, list_candidates
+from ..choice.sources import can_start_with
+from ..staging.blueprint import Blueprint
+from .preferences import Rule, list_rules
+from .stored_files import CORRUPT
+from .stored_logs import suggest_name
+from .stored_reader import Description
+from .stored_task import AroundPoint, FoundPoint
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point
+    from ....database.log.points import Point
 
 
 # How unusable storage shows itself: to a restore as a failed module, and to an export directly.

@@ -11,10 +11,10 @@ from __future__ import annotations
 import enum
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.lookup import LATEST
+from ...backup.lookup import LATEST
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point
+    from ....database.log.points import Point
 
 
 class Rule(enum.Enum):

@@ -8,35 +8,22 @@ import contextlib
 import math
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    CorruptionError,
-    FormatError,
-    Problem,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import messages
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, format_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.summary import describe_event
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.lookup import CONTESTED
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import competition
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import (
-    Claim,
-    EpochRange,
-    Rival,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_logs
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_logs import StoredLog
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_reader import (
-    StoredReader,
-)
+from ....common.errors import Again, CorruptionError, FormatError, Problem, Remedy, ServiceError
+from ....database.log import messages
+from ....database.log.points import Point, format_time
+from ....database.log.summary import describe_event
+from ...backup.lookup import CONTESTED
+from ...repository import competition
+from ...repository.competition import Claim, EpochRange, Rival
+from . import stored_logs
+from .stored_logs import StoredLog
+from .stored_reader import StoredReader
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import Record
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import Manifest
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
+    from ....database.log.records import Record
+    from ...repository.manifest import Manifest
+    from ...repository.segments import Segment
+    from ...repository.survey import Survey
 
 
 class View(t.NamedTuple):

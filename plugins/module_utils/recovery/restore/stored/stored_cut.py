@@ -7,30 +7,23 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    CorruptionError,
-    FormatError,
-    ServiceError,
-    StorageError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import records, search
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, read_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import segment_file
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import make_scratch
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import losses
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.source_choice import NOT_IN_LOG
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_logs
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_logs import StoredLog
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_reader import (
-    StoredReader,
-)
+from ....common.errors import CorruptionError, FormatError, ServiceError, StorageError
+from ....database.log import records, search
+from ....database.log.points import Point, read_time
+from ....database.log.reader import Log
+from ...repository import segment_file
+from ...repository.log_name import LogName
+from ...repository.rclone import make_scratch
+from ...repository.segments import Segment
+from ..choice import losses
+from ..choice.source_choice import NOT_IN_LOG
+from . import stored_logs
+from .stored_logs import StoredLog
+from .stored_reader import StoredReader
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
+    from ...repository.storage import Repository
+    from ...repository.survey import Survey
 
 _READ_SEGMENTS = 2  # after the one with a time, to see whether the clock has stepped back
 

@@ -9,48 +9,29 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    CorruptionError,
-    FormatError,
-    Remedy,
-    ServiceError,
-    StorageError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files, exchange, gate
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import HEADER_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, DataDirectories
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.links import open_file
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
-    download,
-    rebuild,
-    segment_file,
-    settings,
-    storage,
-    verification,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import (
-    Manifest,
-    fingerprint,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import file_reuse
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.pieces import Piece
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.staged_files import Stager
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_logs
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_logs import StoredLog
+from ....common import meter
+from ....common.errors import CorruptionError, FormatError, Remedy, ServiceError, StorageError
+from ....database import chunk_files, exchange, gate
+from ....database.disk import LOCAL
+from ....database.file_key import FileKey
+from ....database.identity import HEADER_BYTES
+from ....database.move_aside import DB, DataDirectories
+from ....host.files import atomic
+from ....host.files.links import open_file
+from ...repository import download, rebuild, segment_file, settings, storage, verification
+from ...repository.log_name import LogName
+from ...repository.manifest import Manifest, fingerprint
+from ...repository.segments import Segment
+from ...repository.survey import Survey
+from ..staging import file_reuse
+from ..staging.pieces import Piece
+from ..staging.staged_files import Stager
+from . import stored_logs
+from .stored_logs import StoredLog
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.blueprint import (
-        Blueprint,
-        StoredParts,
-    )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.costs import Cost
+    from ..staging.blueprint import Blueprint, StoredParts
+    from ..staging.costs import Cost
 
 CORRUPT = "restore-corrupt"
 _SEGMENT_BATCH_BYTES = 64 * 1024 * 1024  # so much is on the disk twice, as segments and in their chunk

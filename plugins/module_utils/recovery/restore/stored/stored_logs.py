@@ -8,32 +8,18 @@ import contextlib
 import re
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
-    Playbook,
-    Problem,
-    Remedy,
-    ServiceError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import (
-    Point,
-    format_second,
-    format_time,
-    read_time,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.search import AMBIGUOUS
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import competition, segments
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import (
-    EPOCH_DIGITS,
-    LogName,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.source_choice import NOT_IN_LOG
+from ....common.errors import Again, Playbook, Problem, Remedy, ServiceError
+from ....database.backup_manifest import BackupName
+from ....database.file_key import FileKey
+from ....database.log.points import Point, format_second, format_time, read_time
+from ....database.log.search import AMBIGUOUS
+from ...repository import competition, segments
+from ...repository.log_name import EPOCH_DIGITS, LogName
+from ..choice.source_choice import NOT_IN_LOG
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import Manifest
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
+    from ...repository.manifest import Manifest
+    from ...repository.segments import Segment
 
 UNCHANGED = "Nothing was changed"
 LIST_BACKUPS = Remedy("To see what can be restored", Playbook("backups"))

@@ -9,54 +9,31 @@ import dataclasses
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    CorruptionError,
-    FormatError,
-    StorageError,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    checkpoints,
-    chunk_files,
-    data_directory,
-    disk,
-    emptiness,
-    gate,
-    index_rewind,
-    old_index,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import HEADER_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import EpochStart, Lineage
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.summary import describe_event
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
-    download,
-    segment_file,
-    storage,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import make_scratch
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import STORAGE
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import candidates, losses
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.blueprint import (
-    Blueprint,
-    StoredParts,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.pieces import Piece
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import (
-    stored_files,
-    stored_logs,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.other_logs import OtherLog
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_files import StoredFiles
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_logs import StoredLog
+from ....common import data_files
+from ....common.errors import CorruptionError, FormatError, StorageError
+from ....database import checkpoints, chunk_files, data_directory, disk, emptiness, gate, index_rewind, old_index
+from ....database.file_key import FileKey
+from ....database.identity import HEADER_BYTES
+from ....database.lineage import EpochStart, Lineage
+from ....database.log.points import format_time
+from ....database.log.reader import Log
+from ....database.log.summary import describe_event
+from ....database.move_aside import DB, INDEX
+from ...repository import download, segment_file, storage
+from ...repository.rclone import make_scratch
+from ...repository.settings import STORAGE
+from ..choice import candidates, losses
+from ..staging.blueprint import Blueprint, StoredParts
+from ..staging.pieces import Piece
+from . import stored_files, stored_logs
+from .other_logs import OtherLog
+from .stored_files import StoredFiles
+from .stored_logs import StoredLog
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import Record
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.layout import Copy
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
+    from ....database.log.records import Record
+    from ...repository.layout import Copy
+    from ...repository.segments import Segment
 
 _INDEX_MAP = str(FileKey(INDEX, data_directory.INDEX_MAP))
 _PREVIEWED_CHUNKS = 2  # the last one can be empty

@@ -7,16 +7,16 @@ from __future__ import annotations
 import itertools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import competition, segments
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import spans
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.spans import Span
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_logs
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_choice import View
+from ...repository import competition, segments
+from ..choice import spans
+from ..choice.spans import Span
+from . import stored_logs
+from .stored_choice import View
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import Manifest
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
+    from ...repository.manifest import Manifest
+    from ...repository.segments import Segment
+    from ...repository.survey import Survey
 
 # If no more directories of segments are left, they are all listed. A month has 260.
 _LISTED_DIRECTORIES = 10

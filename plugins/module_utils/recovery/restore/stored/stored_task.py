@@ -13,8 +13,8 @@ import typing as t
 import zlib
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import data_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+from ....common import data_files
+from ....common.errors import (
     Again,
     CorruptionError,
     EventStoreError,
@@ -26,28 +26,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     StorageError,
     read_problem,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
-    backup_manifest,
-    checkpoints,
-    disk,
-    emptiness,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import HEADER_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import (
-    SECOND,
-    UNIX_EPOCH,
-    Point,
-    format_second,
-    format_time,
-    parse_point,
-    read_time,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import download as local_download
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import lookup, mounts, node_copy, store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
+from ....database import backup_manifest, checkpoints, disk, emptiness
+from ....database.backup_manifest import BackupName
+from ....database.file_key import FileKey
+from ....database.identity import HEADER_BYTES
+from ....database.log.points import SECOND, UNIX_EPOCH, Point, format_second, format_time, parse_point, read_time
+from ....database.move_aside import DB, INDEX
+from ...backup import download as local_download
+from ...backup import lookup, mounts, node_copy, store
+from ...repository import (
     competition,
     rclone,
     rclone_setup,
@@ -58,34 +45,22 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     storage,
     verification,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segment_list import SegmentList
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import STORAGE
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.standing import Defect, OwnLog
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import candidates
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.source_choice import (
-    NOT_IN_LOG,
-    pick_download,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.undo import build_restore
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import (
-    stored_choice,
-    stored_cut,
-    stored_files,
-    stored_logs,
-    stored_spans,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.other_logs import Branches
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_choice import View
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_logs import StoredLog
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_reader import (
-    Description,
-    StoredReader,
-)
+from ...repository.log_name import LogName
+from ...repository.segment_list import SegmentList
+from ...repository.settings import STORAGE
+from ...repository.standing import Defect, OwnLog
+from ...repository.survey import Survey
+from ..choice import candidates
+from ..choice.source_choice import NOT_IN_LOG, pick_download
+from ..choice.undo import build_restore
+from . import stored_choice, stored_cut, stored_files, stored_logs, stored_spans
+from .other_logs import Branches
+from .stored_choice import View
+from .stored_logs import StoredLog
+from .stored_reader import Description, StoredReader
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import Manifest
+    from ...repository.manifest import Manifest
 
 Params = t.Mapping[str, t.Any]
 Result = dict[str, t.Any]
