@@ -24,7 +24,7 @@ extends_documentation_fragment: eventstore.cluster.filters.machines
 positional: _input, hostvars
 """
 
-EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin.\n"
 
 RETURN = r"""
 _value:

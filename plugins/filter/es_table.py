@@ -21,7 +21,7 @@ extends_documentation_fragment: eventstore.cluster.filters
 positional: _input, plan
 """
 
-EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin.\n"
 
 RETURN = r"""
 _value:

@@ -67,7 +67,7 @@ options:
     default: false
 """
 
-EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin.\n"
 
 RETURN = r"""
 _value:

@@ -34,7 +34,7 @@ options:
     description: The reachable hosts, C(ansible_play_hosts).
 """
 
-EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin.\n"
 
 RETURN = r"""
 _value:

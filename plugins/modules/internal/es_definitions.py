@@ -47,7 +47,7 @@ extends_documentation_fragment:
   - eventstore.cluster.attributes
 """
 
-EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin.\n"
 
 RETURN = r"""
 changes:

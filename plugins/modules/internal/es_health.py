@@ -45,7 +45,7 @@ attributes:
   platform: {platforms: all}
 """
 
-EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin.\n"
 
 RETURN = r"""
 running:

@@ -58,7 +58,7 @@ attributes:
   platform: {platforms: [linux, windows]}
 """
 
-EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin.\n"
 
 RETURN = r"""
 files:

@@ -78,7 +78,7 @@ notes:
   - Not tested on Windows itself, but with Ansible's Windows connections against a simulated host.
 """
 
-EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin.\n"
 
 RETURN = r"""
 problems:

@@ -124,7 +124,7 @@ options:
   cluster: {required: true}
 """
 
-EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin.\n"
 
 RETURN = r"""
 position:

@@ -39,7 +39,7 @@ options:
     version_added: 2.5.0
 """
 
-EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin."
+EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin.\n"
 
 RETURN = r"""
 nodes:
