@@ -45,10 +45,10 @@
         services_hold: patch
         patch_needed: "{{ patch_found.updates | length > 0 or patch_found.reboot | length > 0 or eventstore_turn.patch | default([]) | length > 0 }}"
 
-    - name: Check the hooks before the first stop
+    - name: Check the servers and the hooks before the first stop
       ansible.builtin.import_role:
         name: eventstore.cluster.services
-        tasks_from: check_hooks.yml
+        tasks_from: check_restarts.yml
       vars:
         <<: *needed
         services_has_turn: "{{ patch_needed }}"
