@@ -24,8 +24,9 @@ def fold(arguments: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
 
 
 def unfold(arguments: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
-    unfolded = dict(arguments)
-    for name, value in (unfolded.pop("internal", None) or {}).items():
+    """Return validated arguments in the form of ``ARGUMENTS``. Omitted ones are None, which is no valid choice."""
+    unfolded = {name: value for name, value in arguments.items() if value is not None}
+    for name, value in unfolded.pop("internal", {}).items():
         if name in NAMES_IN_CLUSTER:
             unfolded["cluster"] = {**unfolded["cluster"], name: value}
         else:

@@ -20,3 +20,8 @@ def test_a_task_without_them_stays_as_it_is() -> None:
 
 def test_the_module_refuses_a_wrong_value(run_module) -> None:
     assert "value of step must be one of" in run_module("es_service", fold({"name": "es", "step": "other"}))["msg"]
+
+
+def test_an_omitted_option_with_choices_stays_omitted(run_module) -> None:
+    discovery = fold({"name": "es", "provider": "process", "state": "stopped", "step": "discover"})
+    assert "missing required arguments: kind" in run_module("es_service", discovery)["msg"]
