@@ -18,6 +18,7 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import discovery
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import names
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
@@ -69,7 +70,7 @@ def machine(tmp_path, monkeypatch):
         assert made["problems"] == []
         return {**made["hosts"]["node1"], "dns": made["dns"], "provider": made["provider"]}
 
-    monkeypatch.setattr(peers, "resolve", lambda _name, **_: ["127.0.71.3", "127.0.71.2", "127.0.71.1"])
+    monkeypatch.setattr(discovery, "resolve", lambda _name, **_: ["127.0.71.3", "127.0.71.2", "127.0.71.1"])
     return make
 
 
@@ -374,7 +375,7 @@ RECORDS = [
 
 @pytest.mark.parametrize(("found", "expected", "said"), RECORDS)
 def test_records_against_machines(machine, look, monkeypatch, found, expected, said):
-    monkeypatch.setattr(peers, "resolve", lambda _name, **_: found)
+    monkeypatch.setattr(discovery, "resolve", lambda _name, **_: found)
     result = look(machine())
     assert codes(result) == expected
     assert said in result["problems"][0]["text"]
@@ -386,14 +387,14 @@ def test_a_name_that_does_not_resolve(machine, look, monkeypatch):
         assert nameservers == ["127.0.71.53:5353"]
         raise GossipError("no such name", where=f"DNS name {name}", hint="Add it")
 
-    monkeypatch.setattr(peers, "resolve", refuse)
+    monkeypatch.setattr(discovery, "resolve", refuse)
     result = look(machine(eventstore_nameservers=["127.0.71.53:5353"]))
     assert "no such name" in only(result, "dns-unresolved")
     assert result["problems"][0]["hint"].endswith("set eventstore_discovery: seeds")
 
 
 def test_seeds_need_no_name(machine, look, monkeypatch):
-    monkeypatch.setattr(peers, "resolve", None)
+    monkeypatch.setattr(discovery, "resolve", None)
     assert look(machine(eventstore_discovery="seeds"))["problems"] == []
 
 

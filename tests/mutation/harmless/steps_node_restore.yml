@@ -15,7 +15,7 @@ It moves the free space that an optional copy of the backup needs by one byte:
   - "steps/node_restore._explain_no_room: becomes `free <= 2 * size + node_copy.RESERVE_BYTES`"
 It changes only the estimate in the preview of how much of the log has to be indexed:
   - "steps/node_restore._run_playbook_step: always `not wanted.stored`"
-  - "steps/node_restore._run_playbook_step: always `key.startswith(node_copy.DB)`"
+  - "steps/node_restore._run_playbook_step: always `key.startswith(move_aside.DB)`"
 An exchange that is sealed or has arrived has its writer.chk:
   - "steps/node_restore._replace_with_staged_files: without `0`"
 A complete exchange that has not arrived is sealed, and is then used anyway:
