@@ -50,7 +50,7 @@ def restart(site: Site, hosts: Hosts) -> Work:
 def upgrade(site: Site, _hosts: Hosts) -> Work:
     """Upgrade all hosts, because the next pair needs one version."""
     old = site.variables["eventstore_version"]
-    series, _, number = old.rpartition(".")
+    series, _dot, number = old.rpartition(".")
     new = f"{series}.{int(number) + 1}"
     site.use_version(new)
     return Work(

@@ -81,7 +81,7 @@ def _require_done(site: Site, work: Work, command: Command) -> None:
 
 def run_pair(site: Site, pair: str) -> tuple[str, str]:
     """Return the verdict on a pair, and its reason."""
-    name, _, job = pair.partition("/")
+    name, _slash, job = pair.partition("/")
     with STATES[name].enter(site) as hosts:
         try:
             verdict = PASSED, judge(site, STATES[name], job, JOBS[job](site, hosts))

@@ -75,7 +75,7 @@ def read(text: str) -> Effective | None:
 
 
 def _read_setting(options: OptionSet, option: Option, raw: str, source: str) -> Setting:
-    value = t.cast("Value", option.default)
+    value = t.cast(Value, option.default)
     if source != DEFAULT or (option.path and raw):  # that of a path depends on which directories there are
         try:
             value = values.parse(option, raw, options.traits)

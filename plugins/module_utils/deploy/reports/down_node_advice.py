@@ -62,7 +62,7 @@ def add_restart_advice(
 
     That command skips a host with a full disk, which has its own advice.
     """
-    hung = waits.list_hung_hosts(t.cast("ClusterFacts", gossip), looks)
+    hung = waits.list_hung_hosts(t.cast(ClusterFacts, gossip), looks)
     advised = []
     for problem in problems:
         host = problem.get("subject", "").rpartition("/")[0]
@@ -134,7 +134,7 @@ def _advise_on_empty_machine(gossip: Facts, plan: Plan, looks: HostStates, name:
     nodes = identity.index_seen_nodes(looks).values()
     if all(look.get("nodes") for look in looks.values()) and all(node["has_data"] is False for node in nodes):
         return [Remedy("To deploy a new cluster, into which a backup can be restored", Playbook("site"))]
-    if not has_elected_leader(t.cast("ClusterFacts", gossip)):
+    if not has_elected_leader(t.cast(ClusterFacts, gossip)):
         return [_RECOVER]
     if name not in list_voting_nodes(plan):
         return [Remedy("To deploy it", Playbook("site"))]
@@ -185,7 +185,7 @@ def _report_silent_machines(
             "Only if you are sure that they are permanently lost" if is_unknown else "If they are permanently lost"
         )
         remedies = [Remedy(f"{condition}, install new ones with the same names, and then", Playbook("recover"))]
-    elif not has_elected_leader(t.cast("ClusterFacts", gossip)):
+    elif not has_elected_leader(t.cast(ClusterFacts, gossip)):
         without = Remedy("To start the other nodes without it", Playbook("start", lost))
         remedies = [without, *remedies] if _has_majority_of_data(gossip, plan, looks) else [_RECOVER]
     text = "neither the host nor its node answers"
