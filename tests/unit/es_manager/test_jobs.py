@@ -67,7 +67,7 @@ def make_log(directory: Path, *streams: bytes) -> Path:
 def settings(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, t.Any]:
     """Those of a cluster of one node in sync, whose backups and scavenges are only noted in the key ``done``."""
     done: list[str] = []
-    member = {"name": "es1/database", "host": "es1", "in_sync": True}
+    member = {"name": "es1/database", "host": "es1", "in_sync": True, "state": "Follower"}
 
     def note_backup(_task: t.Any, **_how: t.Any) -> dict[str, t.Any]:
         done.append("backup")
@@ -275,7 +275,9 @@ class Host:
         self.steps.append(" ".join(words))
 
     def _gather(self, _options: object) -> dict[str, t.Any]:
-        members = [{"name": f"{name}/database", "host": name, "in_sync": True} for name in self.in_sync]
+        members = [
+            {"name": f"{name}/database", "host": name, "in_sync": True, "state": "Follower"} for name in self.in_sync
+        ]
         return {"master": members[-1], "members": members, "has_quorum": True}
 
     def _make_beacon(self, *arguments: object) -> SimpleNamespace:

@@ -330,6 +330,7 @@ def test_a_pause_needs_an_old_node_next_to_a_new_leader(hop: dict, abandon: str,
 
 @pytest.mark.parametrize(("codes", "is_refused"), [(["lagging"], True), (["lagging", "cannot-replicate"], False)])
 def test_logs_that_stand_still_prevent_a_hop_unless_it_is_their_cure(codes, is_refused):
-    gossip = {**HEALTHY, "has_quorum": False, "problems": [{**PROBLEM, "code": code} for code in codes]}
+    problems = [{**PROBLEM, "code": code} for code in codes]
+    gossip = {**HEALTHY, "has_quorum": False, "is_stalled": True, "problems": problems}
     said = find_upgrade_refusal(*begin(gossip=gossip))
     assert ("takes no writes" in said, bool(said)) == (is_refused, is_refused)
