@@ -53,6 +53,7 @@
         <<: *needed
         services_has_turn: "{{ patch_needed }}"
         services_hook_kinds: [before, patch, after]
+        services_stopping: "{{ quorum_stopping }}"
 
     - name: Wait until the nodes are in sync
       ansible.builtin.import_role:
