@@ -10,7 +10,7 @@ argument_specs:
       - Run it after the roles P(eventstore.cluster.preflight#role) and P(eventstore.cluster.distribution#role).
     options:
       certificates_part:
-        description: The part to replace, as in O(eventstore.cluster.es_certificates#module:part).
+        description: The part to replace, as in O(eventstore.cluster.internal.es_certificates#module:part).
         choices: [all, authorities, certificate]
         default: all
       certificates_renew_days:
