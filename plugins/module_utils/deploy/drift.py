@@ -35,15 +35,19 @@ DATA = "Update the inventory to match the node: with the inventory's directory, 
 _FOR_THE_START = ("Help", "Version", "WhatIf", "Config")
 _COMPUTED = ("QuorumSize", "PrepareAckCount", "CommitAckCount")  # from ClusterSize (measured on 21.10.11)
 _SKIPPED = frozenset({*_FOR_THE_START, *_COMPUTED})
+_DISCOVERY = frozenset({"DiscoverViaDns", "ClusterDns", "ClusterGossipPort"})  # a single node looks for no others
 
 
 def find_drift(planned: Effective, running: t.Sequence[t.Mapping[str, t.Any]], where: str) -> list[Problem]:
     """A problem for each option that differs. ``running``: the answer of ``GET /info/options``."""
     problems = []
+    sizes = {str(reported.get("value")) for reported in running if reported.get("name") == "ClusterSize"}
+    is_single = sizes == {"1"} and planned.value("ClusterSize") == 1
+    skipped = _SKIPPED | _DISCOVERY if is_single else _SKIPPED
     for reported in running:
         name, text = str(reported.get("name")), str(reported.get("value") or "")
         setting = planned.get(name)
-        if setting is None or name in _SKIPPED or setting.option.secret or _is_same(planned, setting, text):
+        if setting is None or name in skipped or setting.option.secret or _is_same(planned, setting, text):
             continue
         if name == record.OPTION and text.startswith(record.NAME_PREFIX):  # playbook promote has chosen it
             continue

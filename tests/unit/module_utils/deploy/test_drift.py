@@ -85,3 +85,10 @@ def test_the_plan_has_to_follow_the_data_and_not_the_node() -> None:
 def test_values_that_the_server_computes_are_no_drift(version: str) -> None:
     running = {"ClusterSize": "3", "QuorumSize": "2", "PrepareAckCount": "2", "CommitAckCount": "2"}
     assert told(version, {"Insecure": True, "ClusterSize": 3}, running) == {}
+
+
+@pytest.mark.parametrize(("planned", "running", "differs"), [(1, 1, False), (3, 3, True), (3, 1, True), (1, 3, True)])
+def test_discovery_is_no_drift_on_a_single_node(planned: int, running: int, differs: bool) -> None:
+    options = {"Insecure": True, "ClusterSize": planned, "DiscoverViaDns": False, "GossipSeed": ["10.0.0.2:2113"]}
+    found = told("24.10.4", options, {"ClusterSize": str(running), "DiscoverViaDns": "True", "ClusterDns": "es"})
+    assert found.keys() - {"ClusterSize"} == ({"DiscoverViaDns", "ClusterDns"} if differs else set())
