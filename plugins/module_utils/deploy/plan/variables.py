@@ -52,7 +52,7 @@ Spec = t.Mapping[str, t.Any]  # of a variable, as argument_specs.yml has it
 class HostVariables:
     """One machine's variables, read. ``local``: the connection is local, so its disk is the controller's.
 
-    ``notes``: lines about variables that are set and have no effect.
+    ``notes``: warnings about variables, such as those that are set and have no effect.
     """
 
     host: str
@@ -342,6 +342,7 @@ def read_machine(host: str, variables: t.Mapping[str, t.Any], problems: list[Pro
     notes = tuple(_describe_leftover(place, name) for place, name in others if _MANAGERS[name])
     notes += tuple(_describe_empty_variables(variables, values))
     notes += tuple(_describe_comments(values))
+    notes += () if windows else tuple(_describe_temporary_run_dir(values))
     groups = tuple(variables.get("group_names") or ())
     return HostVariables(host, windows, connection == "local", values, groups, notes)
 
@@ -405,6 +406,18 @@ def _describe_comments(values: dict[str, t.Any]) -> t.Iterator[str]:
     for name, value in values.items():
         if _CHECKS.get(name.removeprefix(PREFIX)) in _PATH_CHECKS and re.search(r"\s[#;]", str(value)):
             yield f"{name} is {value!r}, with what looks like a comment. In an INI file, give a comment its own line"
+
+
+def _describe_temporary_run_dir(values: dict[str, t.Any]) -> t.Iterator[str]:
+    """Warn of a directory that a manager's unit needs, and that systemd creates again only below /run."""
+    if values["eventstore_cluster_mode"] != "managers" or values["eventstore_service_provider"] == "process":
+        return
+    run_dir = values["eventstore_run_dir"]
+    if re.match(r"/(tmp|dev/shm)(/|$)", str(run_dir)):
+        yield (
+            f"eventstore_run_dir is {run_dir}, so systemd cannot start the manager after a reboot has removed it. "
+            "Use a directory below /run"
+        )
 
 
 def _describe_leftover(place: str, name: str) -> str:

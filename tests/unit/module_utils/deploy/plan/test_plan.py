@@ -312,6 +312,22 @@ def test_a_node_on_all_addresses_is_asked_at_its_advertised_one():
     assert made["hosts"]["node2"]["nodes"][0]["listen"][:2] == ["0.0.0.0:1112", "0.0.0.0:2112"]
 
 
+@pytest.mark.parametrize(
+    ("variables", "warns"),
+    [
+        ({"eventstore_run_dir": "/dev/shm/eventstore"}, True),
+        ({"eventstore_run_dir": "/tmp/eventstore"}, True),
+        ({"eventstore_run_dir": "/var/run/eventstore"}, False),
+        ({"eventstore_run_dir": "/tmpfiles/eventstore"}, False),
+        ({"eventstore_run_dir": "/tmp/eventstore", "eventstore_service_provider": "process"}, False),
+        ({"eventstore_run_dir": "/tmp/eventstore", "eventstore_cluster_mode": "nodes"}, False),
+    ],
+)
+def test_a_managers_run_directory_that_a_reboot_removes_gets_a_warning(variables, warns):
+    notes = planned(three(**dict.fromkeys(("node1", "node2", "node3"), variables)))["hosts"]["node1"]["notes"]
+    assert any("cannot start the manager after a reboot" in note for note in notes) == warns
+
+
 def test_clients_that_would_not_get_through_are_a_note_and_no_problem():
     """Over TCP they do, and the cluster itself does not use that address."""
     made = planned(three(node1={"eventstore_database_options": {"ExtIpAdvertiseAs": "203.0.113.1"}}))
