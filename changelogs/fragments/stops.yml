@@ -9,7 +9,7 @@ bugfixes:
     no longer blocks these playbooks.
   - >-
     es_service - a follower whose log stands still no longer counts towards the quorum of a stop, however few bytes it lacks. Nor does a node of 21.10 or
-    earlier under a leader of 22.10 or later.
+    earlier under a leader of 22.6 or later.
   - >-
     rolling_upgrade - ``upgrade_abandon`` and its dry run refuse to go back if that would stop all writes because no old node can lead. ``stop_cluster``
     confirms the outage.
