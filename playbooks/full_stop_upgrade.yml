@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Upgrades the cluster by one hop that needs a full stop: stops all nodes, then starts them in the eventstore_version of the inventory. Clients can neither read
+# Makes an upgrade that needs a full stop: stops all nodes, then starts them in the eventstore_version of the inventory. Clients can neither read
 # nor write until it ends. With --check it only shows the plan. After an interruption, run it again.
 #   -e stop_cluster=<cluster name>   permits the full outage
 #   -e upgrade_accept=<version>      confirms that the prerequisites are met and the irreversible changes are accepted
-#   -e upgrade_shortest=true         takes the route with the fewest hops, even if it stops all nodes
+#   -e upgrade_shortest=true         takes the route with the fewest upgrades, even if it stops all nodes
 #   -e upgrade_from=<version>        the version of stopped nodes, if no machine shows it
 #   -e accept_loss=<codes>           goes on although these findings in the log of 5.x or earlier lose events
 #   -e upgrade_ignore_projections=<names>   goes on although these projections fault on the new version

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Upgrades the cluster by one hop, to the eventstore_version of the inventory, one machine at a time, the leader's last. Use full_stop_upgrade for a hop that
+# Upgrades the cluster to the eventstore_version of the inventory, one machine at a time, the leader's last. Use full_stop_upgrade for an upgrade that
 # needs a full stop. With --check it only shows the plan. After an interruption, run it again.
 #   -e upgrade_accept=<version>    confirms that the prerequisites are met and the irreversible changes are accepted
-#   -e upgrade_shortest=true       takes the route with the fewest hops, even if it stops all nodes
+#   -e upgrade_shortest=true       takes the route with the fewest upgrades, even if it stops all nodes
 #   -e upgrade_from=<version>      the version of stopped nodes, if no machine shows it
 #   -e upgrade_abandon=<version>   takes the nodes of a half-done upgrade to this version back to eventstore_version
 #   -e upgrade_pause=true          ends when a node of the new version leads, and one host still has the old version

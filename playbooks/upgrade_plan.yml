@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Shows the hops from the running version to another one, what the data and the clients need, and the next command. It changes nothing.
+# Shows the upgrades from the running version to another one, what the data and the clients need, and the next command. It changes nothing.
 #   ansible-playbook eventstore.cluster.upgrade_plan -i inventory -e upgrade_to=5.0.11
 #   -e eventstore_report=FILE.html   also writes the plan as an HTML report, with all names
 - name: Check the plan

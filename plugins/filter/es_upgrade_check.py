@@ -36,7 +36,7 @@ options:
     type: bool
     default: false
   accept:
-    description: The target version, typed by an operator who has read what the hop involves.
+    description: The target version, typed by an operator who has read what the upgrade involves.
     type: str
     default: ""
   stop_cluster:

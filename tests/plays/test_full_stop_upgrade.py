@@ -53,13 +53,13 @@ def configurations(site: Site) -> dict[str, bytes]:
 @pytest.mark.parametrize(
     ("playbook", "arguments", "status", "words"),
     [
-        (UPGRADE, ("--check", *TO), 0, ["Hop 1 of 1: 3.4.0 -> 4.0.3, STOP ALL nodes", "ONE WAY"]),
+        (UPGRADE, ("--check", *TO), 0, ["Upgrade 1 of 1: 3.4.0 -> 4.0.3, STOP ALL nodes", "ONE WAY"]),
         (UPGRADE, TO, 2, ["type its name: `ansible-playbook eventstore.cluster.full_stop_upgrade"]),
         (UPGRADE, (*TO, "-e", "stop_cluster=cluster1"), 2, [f"-e upgrade_accept={NEW}"]),
         (UPGRADE, (*NAMED, "--limit", "node1"), 2, ["node2, node3 would be left out"]),
         (
             *(UPGRADE, ("-e", "eventstore_version=3.9.4", *STOP[1:]), 2),
-            ["this hop allows a rolling upgrade", "Run `ansible-playbook eventstore.cluster.rolling_upgrade"],
+            ["versions allow a rolling upgrade", "Run `ansible-playbook eventstore.cluster.rolling_upgrade"],
         ),
         ("playbooks/rolling_upgrade.yml", NAMED, 2, ["needs a full stop", "eventstore.cluster.full_stop_upgrade"]),
     ],

@@ -67,7 +67,7 @@ def state(site: Site) -> dict[str, object]:
     return {"files": files, "pids": {each.pid for each in site.processes("")}}
 
 
-PLANNED = ["Hop 1 of 1: 4.0.3 -> 4.1.4, rolling, followers first, leader last", "ONE WAY", "Projections can"]
+PLANNED = ["Upgrade 1 of 1: 4.0.3 -> 4.1.4, rolling, followers first, leader last", "ONE WAY", "Projections can"]
 # What the planner says is the same without managers.
 ONE_MODE = pytest.mark.parametrize("site", ["managers"], indirect=True)
 
@@ -80,7 +80,7 @@ ONE_MODE = pytest.mark.parametrize("site", ["managers"], indirect=True)
         (TO, 2, [*PLANNED, "what cannot be undone after it (1)", f"-e upgrade_accept={NEW}"]),
         ((*ACCEPT, "--limit", "node1"), 2, ["node2, node3 would be left out"]),
         (("-e", "eventstore_version=3.9.4"), 2, ["3.9.4 would be a downgrade"]),
-        (("-e", "eventstore_version=5.0.11"), 2, ["is 2 hops away", "Set eventstore_version to 4.1.4 first"]),
+        (("-e", "eventstore_version=5.0.11"), 2, ["is 2 upgrades away", "Set eventstore_version to 4.1.4 first"]),
         (
             (*ACCEPT, "-e", '{"eventstore_database_options": {"SkipIndexVerfy": true, "Db2": "x"}}'),
             2,
@@ -211,7 +211,7 @@ def test_the_roll_takes_the_master_last_goes_on_where_it_stopped_and_loses_nothi
         (site.lab / master / "data/lab-refuses").unlink()
         done = site.play(UPGRADE, *ACCEPT)
     assert done.returncode == 0, done.stdout + done.stderr
-    assert "An upgrade was interrupted; hop 1 finishes it" in done.stdout
+    assert "An upgrade was interrupted; the first one below finishes it" in done.stdout
     assert set(versions().values()) == {"4.1.4.0"}
     assert {host: site.node(host).pid for host in done_before} == done_before
     assert watcher.worst == 1, watcher.worst_nodes

@@ -35,7 +35,7 @@ def test_the_plan_of_what_runs(cluster: Site) -> None:
 def test_check_mode_plans_just_the_same(cluster: Site) -> None:
     done = cluster.play("playbooks/upgrade_plan.yml", "--check", "-e", "upgrade_to=5.0.11")
     assert done.returncode == 0, done.stdout
-    assert "Hop 4 of 4: 4.1.4 -> 5.0.11" in done.stdout
+    assert "Upgrade 4 of 4: 4.1.4 -> 5.0.11" in done.stdout
     assert set(changed(done.stdout).values()) == {0}
 
 

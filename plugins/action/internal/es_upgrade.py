@@ -164,7 +164,7 @@ class ActionModule(HostAction):
         """Return the projections that this run has to enable: those that it stops, and those of any earlier run."""
         names = self._recall_disabled()
         must_stop = note and self._stops_projections and note.projections != []
-        unstopped = "The projections can fault unless they are stopped for this hop, and this run cannot stop them"
+        unstopped = "The projections can fault unless they are stopped for this upgrade, and this run cannot stop them"
         if not self.variables.get(RESUMES):
             if must_stop:
                 warnings.append(f"{unstopped}: only playbook rolling_upgrade does. {BY_HAND}")
@@ -207,7 +207,7 @@ class ActionModule(HostAction):
         running = [name for name in note.projections or () if name not in ignored]
         if not running or self._has_begun:
             return []
-        reason = f"{join_names(running)} must be stopped for this hop"
+        reason = f"{join_names(running)} must be stopped for this upgrade"
         if self._task.check_mode:
             return [f"A real run would be refused, because {reason}"]
         raise UpgradeError(

@@ -18,7 +18,7 @@ argument_specs:
         elements: str
         version_added: 2.10.0
       upgrade_accept:
-        description: Set this to the target version to accept the hop's prerequisites and irreversible changes.
+        description: Set this to the target version to accept the upgrade's prerequisites and irreversible changes.
         default: ""
       upgrade_from:
         description: The version of stopped nodes, if it cannot be determined from their hosts or from a running node.
@@ -29,15 +29,15 @@ argument_specs:
         elements: str
         version_added: 2.7.0
       upgrade_shortest:
-        description: Whether to take the route with the fewest hops, even if more of them stop all nodes.
+        description: Whether to take the route with the fewest upgrades, even if more of them stop all nodes.
         type: bool
         default: false
       upgrade_stop_all: &stop_all
-        description: Whether this is a full stop upgrade. V(true) rejects a hop that could be a rolling upgrade, and V(false) rejects one that could not.
+        description: Whether this is a full stop upgrade. V(true) rejects an upgrade that could be a rolling one, and V(false) rejects one that could not.
         type: bool
         default: false
       stop_cluster: &stop_cluster
-        description: Set this to the cluster name to confirm a hop that stops all nodes.
+        description: Set this to the cluster name to confirm an upgrade that stops all nodes.
   stage:
     short_description: Internal - Unpack the version and write its staged files
     description: Does not affect running servers. Skips upgraded hosts.

@@ -166,7 +166,7 @@ def test_losses_come_first_and_the_report_has_all_names(cluster: Cluster, tmp_pa
     parts = [
         "CAN LOSE DATA: - metadata-not-json: 12 streams: <b>?00,",
         "09 and 2 more",
-        "Hop 1 of",
+        "Upgrade 1 of",
         "Notices:",
         "Not checked:",
     ]
@@ -276,7 +276,7 @@ def test_the_plan_needs_no_vault(cluster: Cluster, monkeypatch: pytest.MonkeyPat
     monkeypatch.setattr(upgrade_scan, "Operator", Mock(side_effect=AnsibleError("undecryptable")))
     cluster.log.write(b"$$large", 0, b'{"$tb":3000000000}')
     cluster.run("plan", "3.4.0", "5.0.11")
-    assert cluster.said.startswith("The upgrade can lose data. Hop 2 can lose data: truncation-overflows.")
+    assert cluster.said.startswith("The upgrade can lose data. Upgrade 2 can lose data: truncation-overflows.")
     assert "eventstore_admin_password cannot be read" in cluster.said.partition("Not checked:")[2]
 
 
@@ -332,8 +332,8 @@ def test_the_plan_ends_with_the_next_command(cluster: Cluster, tmp_path: Path, o
 def test_the_report_is_the_plan(cluster: Cluster, tmp_path: Path) -> None:
     path = tmp_path / "plan.html"
     cluster.run("plan", "4.1.4", "20.10.6", eventstore_report=str(path))
-    head, first, second = re.split(r"<h2>Hop \d of 2", path.read_text())
-    for text in ("Hop 2 stops all nodes", "need changes for 5.0.11, 20.10.6", "playbook migrate"):
+    head, first, second = re.split(r"<h2>Upgrade \d of 2", path.read_text())
+    for text in ("Upgrade 2 stops all nodes", "need changes for 5.0.11, 20.10.6", "playbook migrate"):
         assert text in head
     for text in ("Projections pause", "version 2 of the file indexmap", "Update TCP clients"):
         assert first.count(text) == 1

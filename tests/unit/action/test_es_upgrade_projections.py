@@ -124,7 +124,7 @@ def test_a_silent_leader_is_only_a_warning(cluster: Cluster) -> None:
 
 def test_a_wrong_password_refuses_the_hop_while_projections_run(cluster: Cluster) -> None:
     cluster.status = 401
-    with pytest.raises(UpgradeError, match="a/b must be stopped for this hop, and eventstore_admin_password"):
+    with pytest.raises(UpgradeError, match="a/b must be stopped for this upgrade, and eventstore_admin_password"):
         cluster.run()
     assert "A real run would be refused, because" in cluster.run(check=True)
     cluster.run("turn", upgrade_ignore_projections="a/b,$streams")

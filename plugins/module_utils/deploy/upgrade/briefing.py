@@ -50,16 +50,16 @@ class Briefing(t.NamedTuple):
         for number, hop in enumerate(self.hops, start=1):
             codes = [each.code for each in unplaced if meets(each.obstacle, hop["from"], hop["to"])]
             if codes:
-                risks.append(f"Hop {number} can lose data: {', '.join(codes)}.")
+                risks.append(f"Upgrade {number} can lose data: {', '.join(codes)}.")
             unplaced = [each for each in unplaced if each.code not in codes]
             if hop["mode"] == matrix.STOP_ALL:
-                risks.append(f"Hop {number} stops all nodes.")
+                risks.append(f"Upgrade {number} stops all nodes.")
         if self._needs_every_node:
-            risks.append("Every hop has an outage.")
+            risks.append("Every upgrade has an outage.")
         versions = [hop["to"] for hop in self.hops if hop["clients"]]
         if versions:
             risks.append(f"Applications may need changes for {', '.join(versions)}.")
-        return [*risks, "Once a hop has finished, only a restore goes back, which discards all later events."]
+        return [*risks, "Once an upgrade has finished, only a restore goes back, which discards all later events."]
 
     def describe_outage(self, hop: report.HopFacts) -> str:
         if hop["mode"] == matrix.STOP_ALL or self.plan["cluster_size"] == 1:
@@ -70,7 +70,7 @@ class Briefing(t.NamedTuple):
         else:
             text = "The cluster stays up. Writes pause while a new leader is elected."
         if matrix.stops_projections(hop["from"], hop["to"]):
-            text += " Projections pause for the whole hop."
+            text += " Projections pause for the whole upgrade."
         return text
 
     def list_next_steps(self) -> list[str]:
@@ -82,7 +82,7 @@ class Briefing(t.NamedTuple):
         if not has_begun:  # the old version cannot restore the backup of an upgraded node
             steps.append(str(Remedy("Make a backup", report.advise_backup(hop["from"]))))
         if self.needs_preparation:  # only now, as the backup refuses variables that the running version lacks
-            steps.append(f"Make the preparations above that concern the hop to {hop['to']}.")
+            steps.append(f"Make the preparations above that concern the upgrade to {hop['to']}.")
         playbook, options = "rolling_upgrade", {}
         if self.plan["version"] != hop["to"]:
             options["eventstore_version"] = hop["to"]  # or a forgotten edit would end in "nothing to upgrade"

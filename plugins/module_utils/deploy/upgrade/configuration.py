@@ -76,7 +76,7 @@ def _check_single_address(options: Options) -> t.Iterator[str]:
     if is_everywhere and addresses.is_old_single_node(options):
         yield (
             f"the node listens on {addresses.ANY_IP}, so set eventstore_advertise_host: {options['IntIp']} for this "
-            "hop, after its backup"
+            "upgrade, after its backup"
         )
 
 

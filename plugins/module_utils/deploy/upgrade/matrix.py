@@ -191,7 +191,7 @@ EDGES: tuple[Edge, ...] = (
 )
 
 _STOP_PROJECTIONS = (
-    "Projections can fault unless they are stopped for this hop. Playbook rolling_upgrade stops them, as the user "
+    "Projections can fault unless they are stopped for this upgrade. Playbook rolling_upgrade stops them, as the user "
     "of eventstore_admin_password, and enables them again after the last node"
 )
 _PROJECTION_STATE = (
@@ -355,7 +355,7 @@ CROSSINGS: tuple[Crossing, ...] = (
         _GUIDE.format("24.10"),
         clients=True,
         note="The TCP protocol for clients needs a licence and TcpPlugin: {EnableExternalTcp: true}. Without a "
-        "licence, move every TCP client to gRPC before this hop",
+        "licence, move every TCP client to gRPC before this upgrade",
     ),
     Crossing(
         span("24.2.0", _ANY),

@@ -26,7 +26,7 @@ from .obstacles.assessment import is_checked
 HopFacts = t.Mapping[str, t.Any]
 
 # The last line of a plan, which an upgrade leaves out.
-ONLY_PLANNED = "Nothing was changed. Run one hop at a time, and plan again after each."
+ONLY_PLANNED = "Nothing was changed. Plan again after each upgrade."
 MODES = {
     matrix.ROLLING: "rolling",
     matrix.MASTER_LAST: "rolling, followers first, leader last",
@@ -178,7 +178,7 @@ def _describe_hop(hop: routes.Hop, plan: Plan) -> dict[str, t.Any]:
             *support.describe_known_defects(hop.end, support.get_today()),
             *support.describe_remaining_work(hop.start, hop.end),
             *(crossing.note for crossing in passed if crossing.note),
-            *(["No upgrade guide covers this hop; it is based on tests only"] * hop.edge.is_only_measured),
+            *(["No guide covers this upgrade; it is based on tests only"] * hop.edge.is_only_measured),
         ],
         "inferred": hop.edge.inferred,
         "measured": hop.edge.measured,
@@ -211,18 +211,18 @@ def _describe_state(
         if licence.lacks_key(plan, str(route.target)):
             yield str(licence.SCALE_DOWN)
     if route.interrupted:
-        yield "An upgrade was interrupted; hop 1 finishes it"
+        yield "An upgrade was interrupted; the first one below finishes it"
     if not waits.is_ready(gossip, plan):
-        yield "NOT NOW: the cluster is not healthy. Fix this before the first hop:"
+        yield "NOT NOW: the cluster is not healthy. Fix this before the first upgrade:"
         yield from format_problem_lines(problem for problem in gossip["problems"] if problem["code"] not in ADVICE)
     if gossip["quorum_size"] == gossip["cluster_size"] and not all(hop.stops_all for hop in route.hops):
         size = gossip["cluster_size"]
-        yield f"NO NODE TO SPARE: quorum needs all {size}, so a rolling hop stops writes for each node"
+        yield f"NO NODE TO SPARE: quorum needs all {size}, so a rolling upgrade stops writes for each node"
 
 
 def _format_count(route: routes.Route, hops: t.Sequence[routes.Hop]) -> str:
     stops = sum(hop.stops_all for hop in hops)
-    count = "in 1 hop" if len(hops) == 1 else f"in {len(hops)} hops"
+    count = "in 1 upgrade" if len(hops) == 1 else f"in {len(hops)} upgrades"
     if len(route.running) == 1:  # every hop stops it
         return count
     return f"{count}, {stops} of them with all nodes down" if stops else f"{count}, never all nodes down"
@@ -233,7 +233,7 @@ def _recommend_migration(route: routes.Route) -> t.Iterator[str]:
     if is_checked(str(route.hops[0].start)) and (len(route.hops) > 1 or route.hops[0].stops_all):
         yield (
             f"RECOMMENDED: playbook migrate moves this cluster to {route.target} on new Linux hosts in one step, with "
-            "a short outage and a way back. See guide_migrate.rst. The hops of this plan upgrade the present hosts"
+            "a short outage and a way back. See guide_migrate.rst. This plan upgrades the present hosts"
         )
 
 
@@ -247,7 +247,7 @@ def _format_body(route: routes.Route, hops: t.Sequence[HopFacts], overview: Over
     for sentence in _recommend_migration(route):
         yield from ("", *_wrap(sentence))
     for number, hop in enumerate(hops, start=1):
-        yield from ("", f"Hop {number} of {len(hops)}: {hop['from']} -> {hop['to']}, {MODES[hop['mode']]}")
+        yield from ("", *_wrap(f"Upgrade {number} of {len(hops)}: {hop['from']} -> {hop['to']}, {MODES[hop['mode']]}"))
         if len(hop["nodes"]) < len(route.running):
             yield from _wrap(f"  nodes     {', '.join(hop['nodes'])}; the others already run {hop['to']}", 12)
         yield from format_hop_lines(hop, plan)
@@ -261,7 +261,7 @@ def _format_body(route: routes.Route, hops: t.Sequence[HopFacts], overview: Over
 
 def _format_brief_body(hops: t.Sequence[HopFacts], overview: Overview) -> t.Iterator[str]:
     hop = hops[0]
-    yield f"Hop 1 of {len(hops)}: {hop['from']} -> {hop['to']}, {MODES[hop['mode']]}"
+    yield f"Upgrade 1 of {len(hops)}: {hop['from']} -> {hop['to']}, {MODES[hop['mode']]}"
     for note in [*hop["notes"], *overview["configuration"]]:
         yield f"- {note}"
 

@@ -248,7 +248,7 @@ def _find_interrupted_hop(
     who = _describe_versions(nodes)
     if len(versions) > 2:
         raise UpgradeError(
-            f"{len(versions)} versions run at the same time: {who}. No hop allows more than two",
+            f"{len(versions)} versions run at the same time: {who}. No upgrade allows more than two",
             hint="Upgrade the nodes with the oldest version to the next one manually, then plan again",
         )
     start, end = versions

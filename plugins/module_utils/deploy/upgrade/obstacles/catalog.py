@@ -124,7 +124,7 @@ MODERN_TCP_CLIENTS = Obstacle(  # of a cluster of 20.6 to 23.10
     dataclasses.replace(
         TCP_CLIENTS.problem,
         text="They use the TCP protocol, which needs a licence from 24.2 on",
-        hint="Before that hop, move them to a gRPC client, or get a licence",
+        hint="Before that upgrade, move them to a gRPC client, or get a licence",
     ),
     "client",
     clients.TCP_LICENSED,
@@ -154,7 +154,7 @@ REMOVED_FUNCTIONS = Obstacle(
     Problem(
         "projection-uses-removed-function",
         "They fault in a later version: 4.0 has removed whenAny, and 20.6 fromStreamCatalog and fromStreamsMatching",
-        "Rewrite the queries before that hop. In place of whenAny(f), write when({$any: f})",
+        "Rewrite the queries before that upgrade. In place of whenAny(f), write when({$any: f})",
     ),
     "projection",
     "4.0.0",
@@ -164,8 +164,8 @@ PROJECTIONS_REPLAY = Obstacle(
         "projection-replays",
         "They have read beyond their last checkpoint, so the new version replays the log from there. With invalid "
         "metadata in it, that can write links twice and end in a fault",
-        "If the log has such metadata (metadata-invalid) or was not checked, disable them just before the hop, which "
-        "writes a checkpoint, and enable them afterwards. See guide_upgrade.rst#stopping-the-projections",
+        "If the log has such metadata (metadata-invalid) or was not checked, disable them just before the upgrade, "
+        "which writes a checkpoint, and enable them afterwards. See guide_upgrade.rst#stopping-the-projections",
     ),
     "projection",
     "3.0.0",

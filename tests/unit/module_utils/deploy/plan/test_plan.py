@@ -313,17 +313,18 @@ def test_a_node_on_all_addresses_is_asked_at_its_advertised_one():
 
 
 @pytest.mark.parametrize(
-    ("variables", "warns"),
+    ("parent", "others", "warns"),
     [
-        ({"eventstore_run_dir": "/dev/shm/eventstore"}, True),
-        ({"eventstore_run_dir": "/tmp/eventstore"}, True),
-        ({"eventstore_run_dir": "/var/run/eventstore"}, False),
-        ({"eventstore_run_dir": "/tmpfiles/eventstore"}, False),
-        ({"eventstore_run_dir": "/tmp/eventstore", "eventstore_service_provider": "process"}, False),
-        ({"eventstore_run_dir": "/tmp/eventstore", "eventstore_cluster_mode": "nodes"}, False),
+        ("dev/shm", {}, True),
+        ("tmp", {}, True),
+        ("var/run", {}, False),
+        ("tmpfiles", {}, False),
+        ("tmp", {"eventstore_service_provider": "process"}, False),
+        ("tmp", {"eventstore_cluster_mode": "nodes"}, False),
     ],
 )
-def test_a_managers_run_directory_that_a_reboot_removes_gets_a_warning(variables, warns):
+def test_a_managers_run_directory_that_a_reboot_removes_gets_a_warning(parent, others, warns):
+    variables = {"eventstore_run_dir": f"/{parent}/eventstore", **others}
     notes = planned(three(**dict.fromkeys(("node1", "node2", "node3"), variables)))["hosts"]["node1"]["notes"]
     assert any("cannot start the manager after a reboot" in note for note in notes) == warns
 

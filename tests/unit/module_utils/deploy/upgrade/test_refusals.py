@@ -71,7 +71,7 @@ REFUSED = [
     (begin(looks={"node1": RUNS}), ["node2, node3 would be left out", "without --limit"]),
     (begin([], asked=Asked(to="5.0.11")), ["upgrade_to is 5.0.11", "Set eventstore_version, which is 4.1.4, to"]),
     (begin([], problems=[PROBLEM]), ["- behind: node2/database"]),
-    (begin([ROLL, ROLL]), ["4.1.4 is 2 hops away", "Set eventstore_version to 4.1.4 first"]),
+    (begin([ROLL, ROLL]), ["4.1.4 is 2 upgrades away", "Set eventstore_version to 4.1.4 first"]),
     (
         begin(made=TODAY, looks=dict.fromkeys(HOSTS, OPEN)),
         ["eventstore_tls would change with", "node1/database, node2/"],
@@ -98,9 +98,9 @@ REFUSED = [
         ["node2/database is not in sync", "eventstore_version=4.0.3", "- behind: "],
     ),
     (begin([STOP]), ["needs a full stop", "eventstore.cluster.full_stop_upgrade"]),
-    (begin(asked=Asked(stop_all=True)), ["allows a rolling upgrade", "eventstore.cluster.rolling_upgrade"]),
+    (begin(asked=Asked(stop_all=True)), ["allow a rolling upgrade", "eventstore.cluster.rolling_upgrade"]),
     (begin([STOP], asked=Asked(stop_all=True, stop_cluster="other")), ["-e stop_cluster=cluster1"]),
-    (begin([DOORS]), ["before this hop (1)", "undone after it (1)", "-e upgrade_accept=4.1.4"]),
+    (begin([DOORS]), ["before this upgrade (1)", "undone after it (1)", "-e upgrade_accept=4.1.4"]),
     (begin([DOORS], asked=Asked(accept="4.1.3")), ["-e upgrade_accept=4.1.4"]),
 ]
 
@@ -151,7 +151,7 @@ def check(*versions, stopped=(), **asked):
 def test_the_hop_and_its_lines_come_with_the_refusal():
     said = check("4.0.3.0", "4.0.3.0", "4.0.3.0")
     assert (said["hop"]["from"], said["hop"]["to"]) == ("4.0.3", "4.1.4")
-    assert any("Hop 1 of 1" in line for line in said["lines"])
+    assert any("Upgrade 1 of 1" in line for line in said["lines"])
     assert not any("Nothing was changed" in line for line in said["lines"])
     assert "-e upgrade_accept=4.1.4" in said["refusal"]
     assert check("4.0.3.0", "4.0.3.0", "4.0.3.0", accept="4.1.4")["refusal"] == ""
@@ -161,7 +161,7 @@ def test_a_hop_that_begins_does_not_repeat_what_the_operator_has_accepted():
     versions = ["4.0.3.0"] * 3
     assert "ONE WAY" in str(check(*versions, accept="4.1.4", check=True)["lines"])
     lines = check(*versions, accept="4.1.4")["lines"]
-    assert "Hop 1 of 1: 4.0.3 -> 4.1.4, rolling, followers first, leader last" in lines
+    assert "Upgrade 1 of 1: 4.0.3 -> 4.1.4, rolling, followers first, leader last" in lines
     assert "ONE WAY" not in str(lines)
 
 

@@ -53,7 +53,7 @@ def fixed_day(monkeypatch):
 
 
 def test_the_target_is_read_as_people_write_it():
-    assert text(gossip(*["3.9.3.0"] * 3), "v3.9.4-1").startswith("cluster1 from 3.9.3 to 3.9.4 in 1 hop")
+    assert text(gossip(*["3.9.3.0"] * 3), "v3.9.4-1").startswith("cluster1 from 3.9.3 to 3.9.4 in 1 upgrade")
 
 
 def test_a_known_defect_of_the_next_version_is_told_once():
@@ -92,26 +92,26 @@ def test_a_hop_as_data():
 
 def test_every_hop_is_told_with_what_cannot_be_undone_before_it_is_done():
     said = text(gossip(*["3.4.0.0"] * 3), "20.10.6")
-    assert said.startswith("cluster1 from 3.4.0 to 20.10.6 in 5 hops, 1 of them with all nodes down 3.4.0")
+    assert said.startswith("cluster1 from 3.4.0 to 20.10.6 in 5 upgrades, 1 of them with all nodes down 3.4.0")
     places = [
         said.index(part)
         for part in (
             "3.4.0 runs on node1/database (Master), node2/database (Slave)",
             "RECOMMENDED: playbook migrate moves this cluster to 20.10.6",
-            "Hop 1 of 5: 3.4.0 -> 3.9.4, rolling ONE WAY from 3.9.4 on: older versions cannot read the index",
+            "Upgrade 1 of 5: 3.4.0 -> 3.9.4, rolling ONE WAY from 3.9.4 on: older versions cannot read the index",
             "note Each node rebuilds its index",
-            "Hop 2 of 5: 3.9.4 -> 4.0.3, rolling ONE WAY from 4.0.0 on",
+            "Upgrade 2 of 5: 3.9.4 -> 4.0.3, rolling ONE WAY from 4.0.0 on",
             "whenAny",
-            "Hop 3 of 5: 4.0.3 -> 4.1.4, rolling, followers first, leader last before Back up the index",
+            "Upgrade 3 of 5: 4.0.3 -> 4.1.4, rolling, followers first, leader last before Back up the index",
             "note Projections can fault unless they are stopped",
-            "Hop 4 of 5: 4.1.4 -> 5.0.11",
+            "Upgrade 4 of 5: 4.1.4 -> 5.0.11",
             "rollback a full rebuild of the index",
             "Update TCP clients to the library 5.0.12",
-            "Hop 5 of 5: 5.0.11 -> 20.10.6, STOP ALL nodes, upgrade, start all",
+            "Upgrade 5 of 5: 5.0.11 -> 20.10.6, STOP ALL nodes, upgrade, start all",
             "insecure ends users and ACLs",
             "CompatibilityMode=auto",
             "note There are no managers",
-            "Or in 4 hops, 2 of them with all nodes down: 3.4.0 -> 4.0.3 (stop all) -> 4.1.4",
+            "Or in 4 upgrades, 2 of them with all nodes down: 3.4.0 -> 4.0.3 (stop all) -> 4.1.4",
             "20.10.6: the upgrade renames these options for you: ExtHttpPort -> HttpPort (node1/database, node2",
             "Nothing was changed",
         )
@@ -141,7 +141,7 @@ def test_the_index_is_where_it_is_planned_to_be():
 
 def test_an_interrupted_roll_names_the_nodes_that_are_left():
     said = text(gossip("3.9.3", "3.9.4", "3.9.4"), "3.9.4")
-    assert "An upgrade was interrupted; hop 1 finishes it" in said
+    assert "An upgrade was interrupted; the first one below finishes it" in said
     assert "nodes node1/database; the others already run 3.9.4" in said
     assert "node1: /var/lib/eventstore/index how" in said
 
@@ -171,7 +171,7 @@ def test_a_sick_cluster_is_told_before_the_first_hop():
     advice = {"code": "clock-skew", "text": "clocks differ", "hint": "Set them"}
     said = text(gossip(*["3.9.3"] * 3, healthy=False, problems=[wrong, advice]), "3.9.4")
     assert said.index("NOT NOW: the cluster is not healthy") < said.index("- lag: node2/database is behind. Wait.")
-    assert said.index("- lag") < said.index("Hop 1 of 1")
+    assert said.index("- lag") < said.index("Upgrade 1 of 1")
     assert "clocks differ" not in said
     assert "NOT NOW" not in text(gossip(*["3.9.3"] * 3, problems=[advice]), "3.9.4")
 
@@ -343,9 +343,9 @@ def test_a_value_that_only_a_later_version_refuses_is_named_before_the_hop():
 
 def test_a_hop_that_no_guide_has_is_marked_as_such():
     shown = es_upgrade_plan(gossip(*["20.10.6.0"] * 3), of_22_10(), "23.10.6")["lines"]
-    assert "Or in 1 hop, never all nodes down: 20.10.6 -> 23.10.6 (in no guide)" in " ".join(shown)
+    assert "Or in 1 upgrade, never all nodes down: 20.10.6 -> 23.10.6 (in no guide)" in " ".join(shown)
     made = es_upgrade_plan(gossip(*["20.10.6.0"] * 3), of_22_10(), "23.10.6", shortest=True)
-    assert "note No upgrade guide covers this hop" in " ".join(" ".join(made["lines"]).split())
+    assert "note No guide covers this upgrade" in " ".join(" ".join(made["lines"]).split())
     assert made["hops"][0]["measured"].startswith("20.10.6 -> 23.10.6")
 
 
