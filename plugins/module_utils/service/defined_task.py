@@ -99,9 +99,9 @@ def _starts_with_same_files(request: ServiceOptions) -> bool:
 
 def _refuse_changed_files(running: ServiceProcesses) -> None:
     """Raise ServiceError if the service or a node of its manager would refuse its file, as after an edit by hand."""
-    problems = (
-        [next_start.check_config(running.options, running.config, lambda: running.start)] if running.config else []
-    )
+    problems = []
+    if running.config:
+        problems.append(next_start.check_config(running.options, running.config, lambda: running.start))
     if running.definition.kind == "manager":
         options = option_set("database", running.options.version)
         problems += [next_start.check_config(options, node.config) for node in running.places()]

@@ -258,7 +258,9 @@ def _describe_free_space(free: int | None) -> Cell:
     if free is None:
         return _EMPTY
     tight = space.check_free_space(free, "")
-    return space.format_byte_size(free), PLAIN if not tight else BAD if tight.code == space.FULL else DOUBTFUL
+    if not tight:
+        return space.format_byte_size(free), PLAIN
+    return space.format_byte_size(free), BAD if tight.code == space.FULL else DOUBTFUL
 
 
 def _describe_expiry(certificate: CertificateFacts | None, asked: datetime) -> Cell:
@@ -269,8 +271,10 @@ def _describe_expiry(certificate: CertificateFacts | None, asked: datetime) -> C
     left_s = (ends.replace(tzinfo=timezone.utc) - asked).total_seconds()
     if left_s < 0:
         return "expired", BAD
-    tone = BAD if ends_now(left_s, lifetime_s) else DOUBTFUL if ends_soon(left_s, lifetime_s) else PLAIN
-    return f"{format_time_left(left_s)} left", tone
+    text = f"{format_time_left(left_s)} left"
+    if ends_now(left_s, lifetime_s):
+        return text, BAD
+    return text, DOUBTFUL if ends_soon(left_s, lifetime_s) else PLAIN
 
 
 def _lay_out_timeline(turns: t.Sequence[tuple[str, Watched]]) -> list[View]:

@@ -66,7 +66,8 @@ def check_proxy(plan: Plan, host: str, of_systemd: t.Mapping[str, Variables]) ->
     variables = {**of_systemd.get(_INHERITED, {}), **nodes[0]["environment"], **overriding} if nodes else {}
     if _NAMES.isdisjoint(variables) or server_traits.traits(plan["version"]).managers:
         return None
-    proxy = next((name for name in (_FOR_HTTPS if plan["tls"] else _FOR_HTTP) if variables.get(name)), "")
+    candidates = _FOR_HTTPS if plan["tls"] else _FOR_HTTP
+    proxy = next((name for name in candidates if variables.get(name)), "")
     no_proxy = next((variables[name] for name in _NO_PROXY if name in variables), "")
     entries = [entry.strip() for entry in no_proxy.split(",") if entry.strip()]
     missing = [name for name in _list_gossip_hosts(plan) if not _is_exempt(name, entries)]

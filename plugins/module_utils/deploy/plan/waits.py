@@ -74,7 +74,8 @@ def explain_unready(gossip: ClusterFacts, hosts: t.Container[str]) -> str:
     if "cluster-size" in codes:
         return "more nodes have a vote than the cluster's size allows"
     if late := list_late_nodes(gossip, hosts):
-        return f"{join_names(member['name'] for member in late)} {'is' if len(late) == 1 else 'are'} not in sync"
+        verb = "is" if len(late) == 1 else "are"
+        return f"{join_names(member['name'] for member in late)} {verb} not in sync"
     silent = [manager["name"] for manager in gossip["managers"] if manager["host"] in hosts and not manager["answers"]]
     if silent:
         return f"there is no answer from {join_names(silent)}"

@@ -44,7 +44,9 @@ def check_chunk_sizes(
 
     ``sizes``: those of the chunks of each node; 0 if unknown.
     """
-    for node, size in zip(nodes, sizes) if server_traits.has(version, OBEYS_CHUNK_SIZE) else ():
+    if not server_traits.has(version, OBEYS_CHUNK_SIZE):
+        return
+    for node, size in zip(nodes, sizes):
         planned = starts.compute_effective_options(version, node).value("ChunkSize")
         if size and planned not in (size, space.CHUNK_BYTES):
             yield Problem(

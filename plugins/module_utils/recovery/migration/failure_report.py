@@ -105,7 +105,8 @@ def _list_unfinished(progress: Progress, cluster: Cluster) -> list[str]:
     if is_new and now.has_finished:
         return []
     lines, disabled = [], progress.recall(step_notes.DISABLED)
-    if names := ", ".join(progress.projections if disabled is None else disabled):
+    names = ", ".join(progress.projections if disabled is None else disabled)
+    if names:
         lines.append(f"The switch disables these projections, and has not enabled them on {cluster.name}: {names}.")
     if is_new and not progress.recall(step_notes.HAS_USERS):
         lines.append(f"{cluster.name} has the old users and passwords until the switch has set those of its inventory.")

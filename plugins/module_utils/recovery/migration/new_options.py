@@ -29,9 +29,11 @@ def check_options(now: Situation, wish: Wish, projections: t.Sequence[str], log:
 
 def _check_chunk_size(new: Cluster, log: Listing) -> t.Iterator[Problem]:
     """A node with another size exits as soon as its log passes that size, which can be long after the switch."""
+    if not server_traits.has(new.version, OBEYS_CHUNK_SIZE):
+        return
     size = min(chunk.end - chunk.start for chunk in log.chunks)  # a scavenge merges chunks
     cure = "Remove ChunkSize from the inventory" if size == CHUNK_BYTES else f"Set ChunkSize to {size}"
-    for node in new.nodes if server_traits.has(new.version, OBEYS_CHUNK_SIZE) else ():
+    for node in new.nodes:
         given = int(node.options.get("ChunkSize", size))
         if given != size:
             text = f"ChunkSize is {given}, but the old chunks have {size} bytes, so the node would call them corrupt"

@@ -173,8 +173,10 @@ def describe_new_events(now: Situation, count: int | None) -> str:
 
 
 def describe_events(count: int | None, cluster: Cluster, other: Cluster) -> str:
-    amount = "an unknown number of events" if count is None else f"{count:,} event{'' if count == 1 else 's'}"
-    verb = "may have" if count is None else "have"
+    if count is None:
+        verb, amount = "may have", "an unknown number of events"
+    else:
+        verb, amount = "have", "1 event" if count == 1 else f"{count:,} events"
     return f"clients {verb} written {amount} to {cluster.name}, which {other.name} does not have"
 
 
