@@ -318,7 +318,7 @@ def measure_listing(server: s3_server.Server, folder: Path) -> bool:
         "outcome = service.run_round(); service.close(); assert not outcome.code, outcome",
         "backups": "stored = task.check_stored(given)['stored']; assert stored['spans'] and not stored['lost']",
         "planning": "stored = task.list_stored(given)['stored']; assert not stored['doubt']\n"
-        "found = task.describe_stored(dict(given, backup=stored['latest'])); assert 'not-uploaded' in str(found)",
+        "found = task.describe_stored(given, stored['latest']); assert 'not-uploaded' in str(found)",
         "expiry": f"done = expiry.expire(connect(), {BACKUPS - 2}); assert done.backups, done",
     }
     requests: list[s3_server.Request] = []
