@@ -45,15 +45,14 @@
         services_hold: patch
         patch_needed: "{{ patch_found.updates | length > 0 or patch_found.reboot | length > 0 or eventstore_turn.patch | default([]) | length > 0 }}"
 
-    - name: Check the servers and the hooks before the first stop
+    - name: Check the hooks before the first stop
       ansible.builtin.import_role:
         name: eventstore.cluster.services
-        tasks_from: check_restarts.yml
+        tasks_from: check_hooks.yml
       vars:
         <<: *needed
         services_has_turn: "{{ patch_needed }}"
         services_hook_kinds: [before, patch, after]
-        services_stopping: "{{ quorum_stopping }}"
 
     - name: Wait until the nodes are in sync
       ansible.builtin.import_role:
@@ -61,6 +60,7 @@
         tasks_from: end
       vars:
         quorum_until: ready
+        quorum_restarts: true
         quorum_done: patched
         quorum_show: "{{ ansible_check_mode }}"
 

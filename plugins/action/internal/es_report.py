@@ -51,6 +51,7 @@ ARGUMENT_SPEC: Spec = {
         "options": {
             "until": {"type": "str", "choices": ["none", "quorum", "healthy", "steady", READY], "default": "quorum"},
             "stopping": {"type": "list", "elements": "str"},
+            "restarts": {"type": "bool", "default": False},
             "timeout": {"type": "float", "default": 60.0},
             "settle": {"type": "float", "default": SETTLE_S},
             "user": {"type": "str"},
@@ -90,6 +91,8 @@ class ActionModule(ControllerAction):
         if params["path"] and not (params["gossip"] or params["wait"]):
             raise TaskFailure("path needs gossip or wait: the HTML report shows a cluster")
         if params["wait"]:
+            if params["wait"]["restarts"]:
+                self._refuse_start_faults(params["wait"]["stopping"] or [])
             result = self._wait_and_summarize(params)
             is_unhealthy = params["wait"]["healthy"] and not params["gossip"]["healthy"]
             if not (params["wait"]["show"] or params["failure"] or is_unhealthy):
@@ -107,6 +110,16 @@ class ActionModule(ControllerAction):
         if params.get("backup_faults"):
             raise TaskFailure(f"Backups do not work: {'; '.join(params['backup_faults'])}. The details are above.")
         return {**result, "lines": [line.text for line in lines]}
+
+    def _refuse_start_faults(self, hosts: t.Sequence[str]) -> None:
+        """Fail before the first stop if the servers of one of these hosts could not start again."""
+        faulty, problems = [], []
+        for host in hosts:
+            if faults := get_host_state(self.variables["hostvars"][host]).get("start_faults"):
+                faulty.append(host)
+                problems += faults
+        if faulty:
+            raise TaskFailure.of(problems, f"Nothing was stopped, because of problems on {', '.join(faulty)}.")
 
     def _write_page(self, params: Arguments) -> None:
         # Imported here, because most plays write no report, and it needs the code that reads a log.

@@ -57,6 +57,12 @@ options:
         type: list
         elements: str
         version_added: 2.12.0
+      restarts:
+        description: Internal. Whether those hosts start again with their present files. The task then fails if one
+          of them could not.
+        type: bool
+        default: false
+        version_added: 2.12.0
       timeout:
         description: Seconds to wait.
         type: float

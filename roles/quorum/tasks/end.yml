@@ -6,6 +6,7 @@
     wait:
       until: "{{ quorum_until }}"
       stopping: "{{ quorum_stopping | default(omit) }}"
+      restarts: "{{ quorum_restarts | default(omit) }}"
       timeout: "{{ quorum_timeout }}"
       settle: "{{ quorum_settle }}"
       user: "{{ eventstore_admin_user | default(omit) }}"

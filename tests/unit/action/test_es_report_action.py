@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 from __future__ import annotations
 
+import contextlib
 import typing as t
 from unittest.mock import MagicMock
 
@@ -272,3 +273,23 @@ def test_options_are_compared_if_any_node_answers_and_none_has_refused_the_passw
     gossip = {"members": members, "problems": [{"code": each} for each in ("no-answer", code, "no-answer")]}
     list(es_report.ActionModule._find_drift(action, gossip, {"user": "admin", "password": "x"}))
     assert action.run_step.called is is_asked
+
+
+@pytest.mark.parametrize(
+    ("wait", "is_refused"),
+    [
+        ({"stopping": ["host1", "host2"], "restarts": True}, True),
+        ({"stopping": ["host1"], "restarts": True}, False),
+        ({"stopping": ["host1", "host2"]}, False),
+    ],
+)
+def test_no_host_is_stopped_if_one_that_is_to_restart_could_not_start(monkeypatch, wait, is_refused):
+    monkeypatch.setattr(es_report.ActionModule, "_wait_and_summarize", lambda *_given: {})
+    fault = {"code": "cannot-start", "text": "StatsPeriodSek is unknown", "hint": "", "where": "database.yaml"}
+    hostvars = {
+        "host1": {"preflight_look": {"start_faults": []}},
+        "host2": {"preflight_look": {"start_faults": [fault]}},
+    }
+    refusal = pytest.raises(AnsibleActionFail, match=r"because of problems on host2\.\n- cannot-start: database")
+    with refusal if is_refused else contextlib.nullcontext():
+        assert run(hostvars=hostvars, wait={**wait, "show": False})["lines"] == []
