@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.filter.es_machine_problems import es_machine_problems
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import parse_time_stamp
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.promote_advice import advise_promotion
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import overview
@@ -31,6 +32,15 @@ MARKED = {**look(FIRST, "voting"), **look(SECOND, "voting", PROMOTION)}
 
 def list_commands(found):
     return [command for remedy in found.get("remedies", ()) for command in remedy["commands"]]
+
+
+@pytest.mark.parametrize("playbook", ["rolling_restart", "patch"])
+def test_a_roll_that_reaches_only_the_replicas_names_promote(playbook):
+    looks = {**look(SECOND, "read_only"), **{f"es{number}": {"unreachable": True} for number in FIRST}}
+    hostvars = {host: {"preflight_look": seen} for host, seen in looks.items()}
+    (found,) = es_machine_problems(judge(*LOST), make_plan(), list(looks), hostvars, playbook=playbook)
+    assert found["code"] == "only-replicas"
+    assert AFTER_LOSS in list_commands(found)
 
 
 def test_a_healthy_cluster_with_replicas_has_nothing_to_promote():
