@@ -120,8 +120,8 @@ class Control:
         return result
 
     def _reinstate_holds(self, state: str) -> None:
-        """Before a removed service is installed again, bring back the holds that remove of 2.10.0 has deleted."""
-        if state in states.PRESENT and not self._check_mode and self._provider.is_absent():
+        """Before a removed service is installed or removed again, bring back the holds that 2.10.0 has deleted."""
+        if state in (*states.PRESENT, "absent") and not self._check_mode and self._provider.is_absent():
             for place in self.running.places():
                 holds.reinstate(place.config)
 

@@ -616,7 +616,8 @@ def test_no_reload_is_sent_in_check_mode_or_to_a_node_that_cannot_take_it(host: 
         ("installed", True, False, ["a.yaml"]),
         ("started", False, False, []),
         ("started", True, True, []),
-        ("absent", True, False, []),
+        ("absent", True, False, ["a.yaml"]),  # which finishes an interrupted remove of 2.10.0
+        ("stopped", True, False, []),
     ],
 )
 def test_a_removed_service_gets_its_holds_back_first(
