@@ -8,6 +8,7 @@ import itertools
 import re
 import typing as t
 
+from ..common import meter
 from ..common.errors import FormatError
 from .log import reader
 from .log.records import Record, is_generated
@@ -44,6 +45,7 @@ class Search:
     def shows_use(self, events: t.Iterable[Record]) -> bool:
         """Tell whether a client has written any of these events. The search ends at the first such event."""
         for event in events:
+            meter.note_progress()
             if not (event.type.startswith(b"$") or _STATISTICS.fullmatch(event.stream)):
                 self._doubtful_bytes += event.length
             if is_of_client(event) or self._doubtful_bytes > LONGEST_BYTES:

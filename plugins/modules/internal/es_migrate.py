@@ -58,6 +58,7 @@ from ...module_utils.host.payload import compile_once
 
 def main() -> None:
     compile_once()  # several calls fall into the outage
+    from ...module_utils.common import meter
     from ...module_utils.host import calls
     from ...module_utils.host.module import finish, require_yaml
 
@@ -65,7 +66,8 @@ def main() -> None:
         argument_spec={"step": {"type": "str"}, "call": {"type": "str", "no_log": True}}, supports_check_mode=True
     )
     require_yaml(module)
-    finish(module, lambda: calls.serve(module.params["call"], check_mode=module.check_mode))
+    with meter.step("working on the migration"):  # outside a step, the controller would see no progress
+        finish(module, lambda: calls.serve(module.params["call"], check_mode=module.check_mode))
 
 
 def list_called_files() -> tuple[object, ...]:
