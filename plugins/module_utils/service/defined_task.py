@@ -24,6 +24,7 @@ from .providers.definition import Definition, Provider
 from .running import next_start, process_tree
 from .running.processes import ServiceProcesses, make_start
 from .states import PRESENT, STOPS, Outcome
+from .stopping import conditions
 from .units import unit_name, unit_start
 
 if t.TYPE_CHECKING:
@@ -31,6 +32,7 @@ if t.TYPE_CHECKING:
     from .defining.upgrade import Upgrade
     from .request import Output, ServiceOptions
     from .running.server_start import Start
+    from .stopping.peers import ClusterClient
 
 # A reload takes options that the next start would refuse (measured), so they are checked before it, too.
 NEED_CONFIG = ("started", "restarted", "reloaded")
@@ -47,8 +49,9 @@ def run(request: ServiceOptions, output: Output, result: Outcome) -> ServiceProc
             f"A run was killed while it wrote {', '.join(journal.read_unfinished(config))}: these files may not match. "
             f"Write them again with {Playbook('site')}"
         )
+    peers = request.make_peers(signal.alarm)
     given = {
-        "cluster": request.make_peers(signal.alarm),
+        "cluster": peers,
         "check_mode": request.check_mode,
         "enabled": True if request.enabled is None and state in PRESENT and has_units else request.enabled,
         "start_empty": request.start_empty,
@@ -59,16 +62,23 @@ def run(request: ServiceOptions, output: Output, result: Outcome) -> ServiceProc
     control = _make_control(request, output, **given)
     if control.running.provider.pid():
         _refuse_stop_for_good(request, control.running)
-    _await_exit_if_down(request, control.running)
+    _await_exit_if_down(request, control.running, peers)
     control.bring_to(state, result)
     return control.running
 
 
-def _await_exit_if_down(request: ServiceOptions, running: ServiceProcesses) -> None:
+def _await_exit_if_down(request: ServiceOptions, running: ServiceProcesses, peers: ClusterClient | None) -> None:
     """Let playbook move_data stop a node that keeps exiting between two of its starts, which needs no quorum."""
     cluster = request.cluster
-    if request.state == "stopped" and cluster.hold == "move_data" and not (cluster.maintenance or request.check_mode):
-        wait_until(running.nodes, lambda stop: not stop.nodes, timeout_s=request.timeout)
+    if request.state != "stopped" or cluster.hold != "move_data" or cluster.maintenance or request.check_mode:
+        return
+    exited = wait_until(running.nodes, lambda stop: not stop.nodes, timeout_s=request.timeout)
+    if not exited.ok and peers and not conditions.missing(peers.sweep(), exited.last):
+        raise ServiceError(
+            "not stopped: the node was down when the playbook began, and has joined the cluster since",
+            where=request.name,
+            hint="Run the playbook again, so that it copies the data before it stops the node",
+        )
 
 
 def _refuse_stop_for_good(request: ServiceOptions, running: ServiceProcesses) -> None:

@@ -3,11 +3,16 @@
 
 from __future__ import annotations
 
+import contextlib
 from unittest.mock import MagicMock
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import defined_task
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
+from tests.doubles.gossip.clusters import ask
 
 
 @pytest.mark.parametrize(
@@ -27,5 +32,16 @@ def test_only_the_stop_of_a_node_that_is_down_waits_for_its_exit(
     )
     running = MagicMock()
     running.nodes.side_effect = [MagicMock(nodes=("a node",)), MagicMock(nodes=())]
-    defined_task._await_exit_if_down(request, running)
+    defined_task._await_exit_if_down(request, running, None)
     assert running.nodes.call_count == looks
+
+
+@pytest.mark.parametrize(("state", "is_refused"), [("Follower", True), ("Initializing", False)])
+def test_a_node_that_has_joined_instead_of_exiting_is_not_stopped(state: str, is_refused: bool) -> None:
+    request = MagicMock(
+        state="stopped", check_mode=False, timeout=0, cluster=MagicMock(hold="move_data", maintenance=False)
+    )
+    cluster = ClusterView(ask("Leader", state, "Follower"), 3)
+    running = MagicMock(nodes=lambda: Stop("es-orders", (cluster.nodes[1].addresses,)))
+    with pytest.raises(ServiceError, match="has joined") if is_refused else contextlib.nullcontext():
+        defined_task._await_exit_if_down(request, running, MagicMock(sweep=lambda: cluster))
