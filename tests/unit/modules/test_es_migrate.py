@@ -31,7 +31,7 @@ def test_listing_and_searching_a_log_are_progress_that_the_controller_can_read(
             client.connect(f"\0{name}")
             marks.append(client.recv(1000).splitlines()[1])
 
-    def serve(_call: str, *, check_mode: bool) -> dict[str, str]:
+    def serve(_call: str, **_how: bool) -> dict[str, str]:
         read_mark()
         log = Log(tmp_path / "db")
         read_mark()
