@@ -279,12 +279,12 @@ def controller_without_certificates(site: Site) -> Phases:
     (WORK / "elsewhere").rename(WORK / "certificates")
 
 
-@state("status restart move_leader handler")
+@state("status restart patch move_leader handler")
 def replica_cut_off(site: Site) -> Phases:
     replica = site.add_replica()
     replica.cut()
     _await_dead(site, replica)
-    yield [site.leader.name]
+    yield []
     replica.heal()
 
 

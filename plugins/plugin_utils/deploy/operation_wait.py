@@ -12,7 +12,8 @@ from ansible.utils.display import Display
 
 from ...module_utils.cluster.gossip.advice_generated import ADVICE
 from ...module_utils.cluster.gossip.types import GossipFacts, get_gossip
-from ...module_utils.common.errors import Playbook, Remedy
+from ...module_utils.common.errors import Again, Playbook, Remedy
+from ...module_utils.config.plan_types import Plan, list_voting_nodes
 from ...module_utils.deploy.plan import waits
 from ...module_utils.deploy.plan.lost import list_lost
 from ...module_utils.deploy.reports.down_node_advice import add_restart_advice
@@ -28,12 +29,10 @@ def wait(
     """
     plan, variables = action.plan, action.variables
     hosts = [host for host in variables["ansible_play_hosts_all"] if host not in list_lost(plan)]
-    # The play has started the nodes that were down, and they will join.
-    absent = variables.get("preflight_together", {}).get("absent", {})
-    excused = [host for host in stopping or () if absent.get(host) in (waits.Absence.HUNG, waits.Absence.OUTSIDE)]
-    needed = []
-    if action.resolve(variables.get("stop_cluster")) != plan["cluster_name"]:
-        needed = waits.list_needed_voters(plan, action.resolve(variables.get("preflight_playbook")), stopping or ())
+    excused = _list_excused(plan, variables.get("preflight_together", {}).get("absent", {}), stopping or ())
+    playbook = action.resolve(variables.get("preflight_playbook"))
+    accepts_outage = action.resolve(variables.get("stop_cluster")) == plan["cluster_name"]
+    needed = [] if accepts_outage else waits.list_needed_voters(plan, playbook, stopping or ())
     awaited = {*hosts, *needed}.difference(excused)
 
     make = functools.partial(awaiting, awaited)
@@ -41,15 +40,36 @@ def wait(
     if answer.get("failed"):
         return answer
     gossip = get_gossip(answer)
+    may_cure_stall = playbook == "rolling_restart" and bool(excused) and gossip.get("is_stalled")
+    if may_cure_stall and accepts_outage:  # no write is acknowledged anyway, and es_service still judges each stop
+        answer["not_met"] = ""
     if not answer.get("not_met"):
         _warn_if_unhealthy(gossip, plan["cluster_name"], excused)
     elif stopping is not None:
         gossip["problems"] = add_restart_advice(gossip["problems"], gossip, plan, action.preflight_results)
         late = sorted({member["host"] for member in waits.list_late_nodes(gossip, awaited)})
+        reason = answer["not_met"].splitlines()[0]
         if late and gossip["has_quorum"] and set(late).isdisjoint(needed):
-            reason = answer["not_met"].splitlines()[0]
             answer["not_met"] = ". ".join([reason, *map(str, waits.advise_leaving_out(hosts, late))])
+        elif may_cure_stall:
+            again = Again({"stop_cluster": plan["cluster_name"]}, limit=excused[:1])
+            answer["not_met"] = f"{reason}. {Remedy(f'To restart {excused[0]} all the same', again)}"
     return {**answer, "excused": excused}
+
+
+def _list_excused(plan: Plan, absent: t.Mapping[str, str], stopping: t.Sequence[str]) -> list[str]:
+    """List the hosts whose turn may cure them. The play has started the nodes that were down, and they will join.
+
+    A replica that is outside may be cut off. Its turn would come first and fail, so it must not precede a voter's.
+    """
+    voters = {name.partition("/")[0] for name in list_voting_nodes(plan)}
+    stops_voter = not voters.isdisjoint(stopping)
+    excused = []
+    for host in stopping:
+        may_be_outside = host in voters or not stops_voter
+        if absent.get(host) == waits.Absence.HUNG or (absent.get(host) == waits.Absence.OUTSIDE and may_be_outside):
+            excused.append(host)
+    return excused
 
 
 def _warn_if_unhealthy(gossip: GossipFacts, name: str, excused: t.Sequence[str]) -> None:

@@ -9,7 +9,7 @@ from unittest.mock import MagicMock
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import operation_wait
-from tests.doubles.gossip.answers import FROZEN, judge
+from tests.doubles.gossip.answers import FROZEN, judge, judge_logs
 from tests.doubles.gossip.clusters import (
     HOSTS,
     IN_SYNC,
@@ -20,6 +20,8 @@ from tests.doubles.gossip.clusters import (
     inspect_hosts,
     make_plan,
 )
+
+STALLED = ("Leader at=9000000", "Follower", "Follower")
 
 
 @pytest.fixture(autouse=True)
@@ -35,7 +37,8 @@ def wait(
     """Return the result, and the hosts that were waited for as ``awaited``."""
     variables = {"ansible_play_hosts_all": hosts, "preflight_playbook": "rolling_restart", **more}
     action = MagicMock(plan=make_plan(), variables=variables, preflight_results=inspect_hosts(), resolve=lambda it: it)
-    answer = {"not_met": not_met, "ansible_facts": {"es_gossip": judge(*ask(*states, silence=FROZEN))}}
+    gossip = (judge_logs if states == STALLED else judge)(*ask(*states, silence=FROZEN))
+    answer = {"not_met": not_met, "ansible_facts": {"es_gossip": gossip}}
     action.run_step = lambda _name, _arguments, make: {**answer, "awaited": sorted(make())}
     return operation_wait.wait(action, {}, stopping, t.cast("t.Any", lambda awaited: awaited))
 
@@ -47,6 +50,9 @@ def wait(
         (["es1"], ["es1"], {}, VOTERS),
         (["es2"], ["es2"], {"es2": "hung"}, ["es1", "es3"]),
         (HOSTS, ["es4"], {"es4": "outside"}, VOTERS),
+        (HOSTS, HOSTS, {"es4": "outside"}, HOSTS),  # if it is cut off, its turn would fail before those of the voters
+        (HOSTS, HOSTS, {"es4": "hung"}, VOTERS),
+        (HOSTS, HOSTS, {"es2": "outside"}, ["es1", "es3", "es4"]),
         (HOSTS, ["es1"], {"es2": "hung"}, HOSTS),  # nothing will restart it
         (HOSTS, HOSTS, {"es2": "down"}, HOSTS),  # the play has started it
         (HOSTS, None, {"es2": "hung"}, HOSTS),  # it has had its turn
@@ -72,6 +78,22 @@ def test_an_operator_who_accepts_an_outage_need_not_wait_for_other_voters() -> N
 )
 def test_a_limit_is_advised_only_where_it_helps(states: list[str], stopping: list[str] | None, advice: str) -> None:
     assert wait(HOSTS, stopping, states, "too late")["not_met"] == f"too late{advice}"
+
+
+@pytest.mark.parametrize(
+    ("states", "given", "not_met"),
+    [
+        (STALLED, {}, "no. To restart es2 all the same: the same command with `-e stop_cluster=orders --limit es2`"),
+        (STALLED, {"stop_cluster": "orders"}, ""),
+        (STALLED, {"stop_cluster": "orders", "preflight_playbook": "patch"}, "no"),
+        (("Follower", "Follower", "Follower"), {"stop_cluster": "orders"}, "no"),
+    ],
+)
+def test_a_node_of_a_stalled_cluster_is_restarted_only_with_stop_cluster(
+    states: t.Sequence[str], given: dict[str, str], not_met: str
+) -> None:
+    together = {"absent": {"es2": "outside"}}
+    assert wait(["es2"], ["es2"], states, "no", preflight_together=together, **given)["not_met"] == not_met
 
 
 def test_a_hung_node_that_blocks_the_play_gets_the_command_for_its_restart() -> None:
