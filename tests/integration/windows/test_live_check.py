@@ -56,7 +56,8 @@ def play(tmp_path_factory: pytest.TempPathFactory):
 
 def test_without_the_word_nothing_is_sent(play: Play) -> None:
     assert play.refused.returncode == 2
-    assert play.refused.stdout.count(f"This check reserves {URL}") >= len(play.machines)
+    assert play.refused.stdout.count(f"This check reserves {URL}") == 1
+    assert play.refused.stdout.count("failed=1") == len(play.machines)
     assert play.sent_then == [[]] * len(play.machines)
 
 
