@@ -13,7 +13,7 @@ from ansible.utils.display import Display
 from ...module_utils.cluster.gossip.advice_generated import ADVICE
 from ...module_utils.cluster.gossip.types import GossipFacts, get_gossip
 from ...module_utils.common.errors import Again, Playbook, Remedy
-from ...module_utils.config.plan_types import Plan, list_voting_nodes
+from ...module_utils.config.plan_types import Plan
 from ...module_utils.deploy.plan import waits
 from ...module_utils.deploy.plan.lost import list_lost
 from ...module_utils.deploy.reports.down_node_advice import add_restart_advice
@@ -62,7 +62,7 @@ def _list_excused(plan: Plan, absent: t.Mapping[str, str], stopping: t.Sequence[
 
     A replica that is outside may be cut off. Its turn would come first and fail, so it must not precede a voter's.
     """
-    voters = {name.partition("/")[0] for name in list_voting_nodes(plan)}
+    voters = set(waits.list_voting_hosts(plan))
     stops_voter = not voters.isdisjoint(stopping)
     excused = []
     for host in stopping:

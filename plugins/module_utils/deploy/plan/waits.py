@@ -116,9 +116,13 @@ class Readiness:
         return missing or ("a leader has just been elected, or a node restarted" if has_changed else "")
 
 
+def list_voting_hosts(plan: Plan) -> list[str]:
+    return list(dict.fromkeys(name.partition("/")[0] for name in list_voting_nodes(plan)))
+
+
 def list_needed_voters(plan: Plan, playbook: str, stopping: t.Collection[str]) -> list[str]:
     """List the hosts without which es_service would refuse these stops, whether or not they are in the play."""
-    voters = list(dict.fromkeys(name.partition("/")[0] for name in list_voting_nodes(plan)))
+    voters = list_voting_hosts(plan)
     has_one_to_spare = plan["cluster_size"] - plan["quorum_size"] <= 1
     stops_voter = any(host in voters for host in stopping)
     if (stopping and playbook in _LONG_STOPS) or (stops_voter and has_one_to_spare):
@@ -193,3 +197,18 @@ def check_reached(playbook: str, plan: Plan, looks: HostStates, gossip: ClusterF
         ", ".join(unreached),
         advise_leaving_out(looks, unreached) if can_continue else [Remedy("If it is lost", Playbook("status"))],
     )
+
+
+def check_cut_off(playbook: str, plan: Plan, looks: HostStates, gossip: ClusterFacts) -> Problem | None:
+    """Say how a roll can go on without the replicas that the voters cannot reach, as when a site's link is down."""
+    voters = list_voting_hosts(plan)
+    unreached: set[str] = set()
+    for host in looks.keys() & voters:
+        unreached.update(peer["host"] for peer in looks[host].get("unreached_peers", ()))
+    if playbook not in _TAKE_LIMIT or not unreached or not unreached.isdisjoint(voters):
+        return None
+    cut_off = sorted({member["host"] for member in list_late_nodes(gossip, unreached & looks.keys())})
+    if not cut_off or not gossip["has_quorum"]:
+        return None
+    text, hint = "the voters cannot reach this host, but do not need it", "Nothing was changed"
+    return Problem("peer-unreachable", text, hint, ", ".join(cut_off), advise_leaving_out(looks, cut_off))

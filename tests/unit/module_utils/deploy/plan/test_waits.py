@@ -185,6 +185,24 @@ def test_a_roll_that_cannot_finish_says_how_to_leave_out_a_host(
 
 
 @pytest.mark.parametrize(
+    ("playbook", "states", "unreached", "is_advised"),
+    [
+        ("patch", NO_REPLICA, ["es4"], True),
+        ("site", NO_REPLICA, ["es4"], False),
+        ("patch", NO_REPLICA, ["es2", "es4"], False),  # the limit would not help
+        ("patch", NO_REPLICA, [], False),
+        ("patch", IN_SYNC, ["es4"], False),
+    ],
+)
+def test_a_roll_is_told_how_to_leave_out_a_replica_that_is_cut_off(
+    playbook: str, states: tuple[str, ...], unreached: list[str], is_advised: bool
+) -> None:
+    looks: t.Any = {**inspect_hosts(), "es1": {"unreached_peers": [{"host": host} for host in unreached]}}
+    problem = waits.check_cut_off(playbook, make_plan(), looks, judge(*ask(*states)))
+    assert problem.hint.endswith("with `--limit es1,es2,es3`") if is_advised else problem is None
+
+
+@pytest.mark.parametrize(
     ("playbook", "states", "servers_differ", "is_harmless"),
     [
         ("rolling_restart", IN_SYNC, False, True),
