@@ -5,7 +5,7 @@ minor_changes:
     certificate, a member that is not in the inventory, or a replica that ``--limit`` leaves out gives a warning. ``site`` and ``status`` still fail on these,
     and ``-e quorum_until=healthy`` makes any playbook wait for health.
   - If a host cannot be reached, ``rolling_restart``, ``patch``, ``move_data`` and ``renew_certificates`` print the ``--limit`` that leaves
-    it out.
+    it out. The first three also do so for a replica that the voters cannot reach.
   - "``rolling_restart``, ``rolling_upgrade`` and ``patch`` only warn if the controller's clock is wrong while the servers agree on the time."
 bugfixes:
   - "``move_data`` moves a node that has exited on a full disk, instead of starting it there. It also works if several disks are full and the quorum is lost."
