@@ -260,6 +260,7 @@ DEAD = {"name": "192.168.1.19:2113", "host": "", "internal": "192.168.1.19:2113"
         (False, "192.168.1.18,192.168.1.19", []),
         (False, "192.168.1.1", ["may-return"]),
         (True, "192.168.1.19", ["lost-node-runs"]),
+        (True, "", ["not-healthy"]),  # it was left out of the inventory, or has died a moment ago
     ],
 )
 def test_a_node_takes_the_place_of_one_that_never_returns(is_alive, lost, codes):
