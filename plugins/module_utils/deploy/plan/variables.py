@@ -342,7 +342,7 @@ def read_machine(host: str, variables: t.Mapping[str, t.Any], problems: list[Pro
     notes = tuple(_describe_leftover(place, name) for place, name in others if _MANAGERS[name])
     notes += tuple(_describe_empty_variables(variables, values))
     notes += tuple(_describe_comments(values))
-    notes += () if windows else tuple(_describe_temporary_run_dir(values))
+    notes += tuple(_describe_temporary_run_dir(values))
     groups = tuple(variables.get("group_names") or ())
     return HostVariables(host, windows, connection == "local", values, groups, notes)
 
