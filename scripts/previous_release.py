@@ -62,6 +62,8 @@ AMENDMENTS = {
         # status has one more line, which lists what it has not checked.
         "test_terminal.py": ("(30, 32, 53)", "(31, 32, 53)"),
     },
+    # Wording outside of an assertion.
+    "2.11.0": {"test_upgrade_plan.py": ("in 4 hops", "in 4 upgrades")},
 }
 _NOW_COMMON = ("endpoint", "errors", "http", "releases")
 _PEERS = "module_utils.service.stopping.peers"

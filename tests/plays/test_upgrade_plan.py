@@ -22,7 +22,7 @@ def test_the_plan_of_what_runs(cluster: Site) -> None:
     status, output = said(cluster, "-e", "upgrade_to=5.0.11")
     assert status == 0, output
     for text in (
-        "from 3.4.0 to 5.0.11 in 4 hops",
+        "from 3.4.0 to 5.0.11 in 4 upgrades",
         "rolling_upgrade -e eventstore_version=3.9.4 -e upgrade_accept=3.9.4",
         "from 5.0.0 on: it writes version 2",
         "Nothing was changed",
