@@ -1472,6 +1472,7 @@ codes:
     severity: [refusal]
     meaning: >-
       Playbooks `scale`, `replace` and `take_over` need the nodes to be in sync with one leader, and some are not.
+      `scale` also starts no voter beside a live one that the inventory lacks.
 
   not-in-group:
     severity: [inventory]
