@@ -13,6 +13,7 @@ from ansible.utils.display import Display
 from ...module_utils.cluster.gossip.advice_generated import ADVICE
 from ...module_utils.cluster.gossip.types import GossipFacts, get_gossip
 from ...module_utils.common.errors import Again, Playbook, Remedy
+from ...module_utils.common.sentences import join_names
 from ...module_utils.config.plan_types import Plan
 from ...module_utils.deploy.plan import waits
 from ...module_utils.deploy.plan.lost import list_lost
@@ -29,7 +30,8 @@ def wait(
     """
     plan, variables = action.plan, action.variables
     hosts = [host for host in variables["ansible_play_hosts_all"] if host not in list_lost(plan)]
-    excused = _list_excused(plan, variables.get("preflight_together", {}).get("absent", {}), stopping or ())
+    absent = variables.get("preflight_together", {}).get("absent", {})
+    excused = _list_excused(plan, absent, stopping or ())
     playbook = action.resolve(variables.get("preflight_playbook"))
     accepts_outage = action.resolve(variables.get("stop_cluster")) == plan["cluster_name"]
     needed = [] if accepts_outage else waits.list_needed_voters(plan, playbook, stopping or ())
@@ -40,21 +42,34 @@ def wait(
     if answer.get("failed"):
         return answer
     gossip = get_gossip(answer)
-    may_cure_stall = playbook == "rolling_restart" and bool(excused) and gossip.get("is_stalled")
-    if may_cure_stall and accepts_outage:  # no write is acknowledged anyway, and es_service still judges each stop
+    stalled = _list_stalled_voters(plan, gossip, excused) if playbook == "rolling_restart" else []
+    if accepts_outage and stalled and stalled == stopping:  # stop_cluster turns off the checks of each stop
         answer["not_met"] = ""
     if not answer.get("not_met"):
         _warn_if_unhealthy(gossip, plan["cluster_name"], excused)
     elif stopping is not None:
         gossip["problems"] = add_restart_advice(gossip["problems"], gossip, plan, action.preflight_results)
         late = sorted({member["host"] for member in waits.list_late_nodes(gossip, awaited)})
-        reason = answer["not_met"].splitlines()[0]
+        remedies = []
         if late and gossip["has_quorum"] and set(late).isdisjoint(needed):
-            answer["not_met"] = ". ".join([reason, *map(str, waits.advise_leaving_out(hosts, late))])
-        elif may_cure_stall:
-            again = Again({"stop_cluster": plan["cluster_name"]}, limit=excused[:1])
-            answer["not_met"] = f"{reason}. {Remedy(f'To restart {excused[0]} all the same', again)}"
+            remedies = [*waits.advise_leaving_out(hosts, late), *_advise_own_turn(late, stopping, absent)]
+        elif stalled:
+            again = Again({"stop_cluster": plan["cluster_name"]}, limit=stalled[:1])
+            remedies = [Remedy(f"To restart {stalled[0]} all the same", again)]
+        if remedies:
+            answer["not_met"] = ". ".join([answer["not_met"].splitlines()[0], *map(str, remedies)])
     return {**answer, "excused": excused}
+
+
+def _list_stalled_voters(plan: Plan, gossip: GossipFacts, excused: t.Sequence[str]) -> list[str]:
+    """List the hosts whose restart may cure a cluster that acknowledges no write, because logs stand still."""
+    voters = waits.list_voting_hosts(plan) if gossip.get("is_stalled") else []
+    return [host for host in excused if host in voters]
+
+
+def _advise_own_turn(late: t.Sequence[str], stopping: t.Container[str], absent: t.Mapping[str, str]) -> list[Remedy]:
+    hosts = [host for host in late if host in stopping and absent.get(host) == waits.Absence.OUTSIDE]
+    return [Remedy(f"If a restart may cure {join_names(hosts)}", Again(limit=hosts))] if hosts else []
 
 
 def _list_excused(plan: Plan, absent: t.Mapping[str, str], stopping: t.Sequence[str]) -> list[str]:

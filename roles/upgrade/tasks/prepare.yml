@@ -54,7 +54,7 @@
     quorum_show: false
   when:
     - upgrade_abandon is falsy and __upgrade_status.stopped | length == 0 # otherwise back.yml has waited
-    - not ansible_facts.es_gossip.is_stalled | default(false) # old nodes no longer replicate, which only the next turn cures
+    - not (upgrade_hop | length > 0 and ansible_facts.es_gossip.is_stalled | default(false)) # old nodes no longer replicate, which only the next turn cures
     - ansible_play_hosts | map('extract', hostvars) | map(attribute='services_hooks.is_unfinished', default=false) is any
 
 # A smoke test that fails on the new version must not block the way back.

@@ -96,6 +96,19 @@ def test_a_node_of_a_stalled_cluster_is_restarted_only_with_stop_cluster(
     assert wait(["es2"], ["es2"], states, "no", preflight_together=together, **given)["not_met"] == not_met
 
 
+@pytest.mark.parametrize(("stopping", "outside", "is_advised"), [(VOTERS, "es2", True), (["es4"], "es4", False)])
+def test_a_stall_excuses_no_stop_that_cannot_cure_it(stopping: list[str], outside: str, is_advised: bool) -> None:
+    together = {"absent": {outside: "outside"}}
+    not_met = wait(HOSTS, stopping, STALLED, "no", preflight_together=together, stop_cluster="orders")["not_met"]
+    assert not_met.endswith("--limit es2`") if is_advised else not_met == "no"
+
+
+def test_a_replica_that_is_outside_can_have_its_turn_alone() -> None:
+    not_met = wait(HOSTS, HOSTS, NO_REPLICA, "no", preflight_together={"absent": {"es4": "outside"}})["not_met"]
+    assert "`--limit es1,es2,es3`" in not_met
+    assert not_met.endswith("If a restart may cure es4: the same command with `--limit es4`")
+
+
 def test_a_hung_node_that_blocks_the_play_gets_the_command_for_its_restart() -> None:
     (problem,) = wait(HOSTS, ["es1"], WITHOUT_SECOND, "too late")["ansible_facts"]["es_gossip"]["problems"]
     assert problem["hint"].endswith("rolling_restart -e rolling_all=orders --limit es2`")
