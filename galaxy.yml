@@ -2,7 +2,7 @@
 ---
 namespace: eventstore
 name: cluster
-version: 2.12.0-dev
+version: 2.12.0
 readme: README.md
 authors:
   - The eventstore.cluster founders

@@ -715,6 +715,251 @@ releases:
     - upgrade-power-failure.yml
     - ways-back.yml
     release_date: '2027-01-04'
+  2.12.0:
+    changes:
+      bugfixes:
+      - A gap of 30 seconds in the controller's link no longer ends an SSH connection,
+        or the wait for ``sudo`` in the collection's own modules. A host that has
+        lost power is now noticed after 70 seconds instead of 40. Your own ``ServerAliveInterval``,
+        ``ServerAliveCountMax`` and ``timeout`` take precedence.
+      - Commands in warnings now have the inventory and the group of the run, as those
+        in errors do.
+      - On a controller that lacks the cluster's CA or its key, errors no longer advise
+        a new CA, which locked out all clients. They say to get the key.
+      - The README and the manual named server archives that the vendor does not list,
+        and recommended a Debian package of 5.0 that the collection refuses.
+      - The checks of persistent subscriptions read all groups, also thousands on
+        a distant leader. An election could make an unread group skip events.
+      - The manual's chapters no longer repeat a variable, and a migration ends with
+        an inventory that the other chapters can use. Chapter 3 gets the server from
+        the vendor's signed repository, and the inventories turn on pipelining.
+      - The warnings about a certificate's expiry follow its lifetime. A fresh certificate
+        of seven days or less made the cluster unhealthy. ``certificate-ends-soon``
+        now begins no earlier than in the last third of the lifetime, and ``certificate-ends``
+        in the last tenth.
+      - '``move_data`` moves a node that has exited on a full disk, instead of starting
+        it there. It also works if several disks are full and the quorum is lost.'
+      - '``move_leader`` succeeds, with a warning, if the former leader hangs and
+        does not follow the new one.'
+      - '``restore`` and ``rolling_upgrade`` no longer fail after their work is done
+        if a certificate is about to expire.'
+      - '``rolling_restart`` restarts a node that hangs, instead of waiting for its
+        answer, and ``status`` prints the command. ``rolling_upgrade``, ``patch``
+        and ``move_data`` take such a host first.'
+      - adopt, drift - no longer report the options for discovery by DNS on a single
+        node, which does not use them.
+      - es_gossip_facts - reports ``quorum-unknown`` in place of ``no-quorum`` whenever
+        the nodes that it could not read might have a quorum, for example without
+        ``tls`` or after a timeout. It warns with the cause, also if no endpoint answers
+        at all. No example passes without having read a node.
+      - es_service - a follower whose log stands still no longer counts towards the
+        quorum of a stop, however few bytes it lacks. Nor does a node of 21.10 or
+        earlier under a leader of 22.6 or later.
+      - es_service - a manager whose ``run_dir`` is below ``/var/run`` starts after
+        a reboot. Run ``site`` to update its unit. One below ``/tmp`` or ``/dev/shm``
+        gets a warning.
+      - es_service - a node is not stopped if it could not start again because its
+        file has gained an unknown option, or a directory of its unit is gone. ``status``
+        warns of both, and ``site`` cures them. ``site`` also creates the account's
+        home again if it was deleted with the old logs.
+      - es_service - a node that exits to truncate its log is no longer taken for
+        crashed if its ``LogLevel`` hides the message.
+      - es_service - a reload works after the host has rebooted. ``renew_certificates``
+        and ``site`` failed at the first host because ``/run/eventstore`` was gone,
+        so the other nodes kept their old certificates.
+      - es_service - makes the switchover with the node's certificate also if only
+        the leader refuses the password.
+      - es_user - waits 45 seconds instead of 15 for a change to reach all nodes,
+        because a node can take 20 seconds to read it again.
+      - es_user, es_definitions - on 20.10.5, 20.10.6 and 21.10.1, whose nodes can
+        keep a user's old password and rights until they restart, say which changes
+        are not yet in force, and print the restart that finishes them. A removed
+        administrator could still write, and the advice of the first ``site`` went
+        in a circle. ``status`` lists the defect.
+      - migrate - ``migrate_back`` no longer counts the metadata with which a projection
+        begins a stream as an event of a client.
+      - migrate - a failed run said that neither cluster takes writes although it
+        could not see one of them. It now says that this cluster may be taking writes.
+        If the new cluster stays in use, the run lists what is still off and what
+        the applications need. Each command has a line of its own.
+      - migrate - a rollback gave up at once if the controller had lost its link to
+        the hosts. It now waits up to two minutes for the hosts that it needs, and
+        names those that stay silent.
+      - migrate - a step of the outage that hangs, as on a stalled disk, kept both
+        clusters down without a limit. It now fails after 90 seconds without progress,
+        which ``eventstore_service_timeout`` raises, and the run rolls back. Meanwhile
+        the output says whether clients can write. The way back waits two minutes
+        for an election instead of five, and longer only while an old node works on
+        opening its database.
+      - migrate - a stream could look absent on the new cluster, and then take a second
+        event 0, if its explicit transaction was waiting for its commit when the preparation
+        copied the log. A stream existence filter that an earlier release has prepared
+        is now built again. If you have switched to 21.10 or later with release 2.11.0,
+        and your clients used explicit transactions, rebuild the filter on one node
+        at a time. Stop the node, delete the directory ``stream-existence`` in its
+        index directory, start the node, and wait until ``status`` passes. That makes
+        such a stream visible, but does not undo a second event 0.
+      - migrate - a switch now catches up until little is left before it stops the
+        old cluster, and its estimate of the outage counts what is left.
+      - migrate, rolling_upgrade - compare ``ChunkSize`` with the data from 24.6 on,
+        the first version that obeys it.
+      - patch playbook, es_distribution - wait for the lock of apt also on a host
+        whose ``LANGUAGE`` or locale is not English. ``patch`` stopped the node and
+        then failed.
+      - patch, move_data - a node that is already down is held, and its host rebooted,
+        only while all other voters are in sync. A read-only replica that is down
+        no longer blocks these playbooks.
+      - renew_certificates playbook - the dry run of a CA rotation no longer fails
+        because the other nodes do not trust the new root yet.
+      - restore - ``backup_name=latest`` is refused if the backup turns out to have
+        no event of a client, as one that ``eventstore_backup_receive`` has fetched
+        can. Give its name to restore it anyway.
+      - restore, clone - say before the stop that the nodes stay stopped if the run
+        breaks off, and which command then helps.
+      - restore, migrate - a cluster counts as empty until a client writes to it.
+        Up to 5.0, the statistics of three idle nodes ended that after 11 hours. The
+        timer then backed up the empty cluster, ``backup_name=latest`` restored that
+        backup, and ``migrate`` refused such a target.
+      - rolling_upgrade - ``unknown-version`` says to wait for a node that is still
+        starting.
+      - rolling_upgrade - ``upgrade_abandon`` and its dry run refuse to go back if
+        that would stop all writes because no old node can lead. ``stop_cluster``
+        confirms the outage.
+      - rolling_upgrade, take_over - the failure of another node no longer rolls back
+        a node that has rejoined, and a rollback checks the quorum again before it
+        stops a node that is in sync. Losing one host during a turn could stop all
+        writes.
+      - scale playbook - checks all of its steps before the first one, also in a dry
+        run. A dead node that may return, an untrusted certificate or a failed download
+        could end the run after a voter had been removed.
+      - scale playbook - refuses to replace all voters in one run (``no-seed-stays``),
+        and names the two runs that work. It removed a voter, and then started a node
+        that never joined.
+      - scale playbook - refuses to start a voter beside a live one that is not in
+        the inventory. Seconds after a host had failed, that could replace its node
+        without ``lost``.
+      - site - again accepts your own variables ``days`` and ``renew_days``, which
+        2.11.0 refused.
+      - site - refuses a tar file for a Windows host before it changes anything. For
+        26, it prints the two commands that get the zip file.
+      - site - refuses to start the old cluster of a migration after ``remove`` of
+        2.10.0 has deleted its holds. For that, ``migrate`` keeps a copy of each hold
+        in ``CONFIG.hold-copy``. Holds that 2.11.0 has made have no copy.
+      - site playbook - no longer ends in a ``TypeError`` with ``--limit`` on an installed
+        host that has no data.
+      - 'site, migrate - the printed TCP connection strings always set ``UseSslConnection``,
+        because .NET libraries from 20.6 on use TLS by default. A cluster before 3.7
+        gets a string with ``ConnectTo``, which its library requires, and so does
+        one with ``GossipOnExt: false``.'
+      - site, rolling_restart, es_service - a removed ``LogLevel`` is a pending restart,
+        because the server ignores it in a reload.
+      - status - ``enable_projections`` works on 3.x and 4.x. A projection that 3.4.0
+        lists as ``Faulted/Running`` still works, so it gets the warning ``projections-misreported``,
+        and no playbook enables it.
+      - status - an idle projection that has read back its events after a start is
+        no longer called stalled.
+      - status - names the cause of a node's last exit, and no longer an error of
+        an earlier process, or of one that was stopped or killed.
+      - status - no longer reports ``cannot-replicate`` for a follower of 22.6. Replication
+        changed in that version, and not in 22.10.
+      - status playbook - no longer reports a lost quorum while the cluster runs on
+        hosts with ``eventstore_leaving``.
+      - status, es_gossip_facts, the metrics and ``es-manager check`` - a node whose
+        log stands still, as when its disk hangs, is reported within seconds and is
+        not in sync. Such a leader is reported as ``leader-stuck``, and the cluster
+        has no quorum. A busy cluster of 20.6 or later is no longer called ``lagging``.
+      - status, site - with ``--limit``, they again need no vault of the other cluster
+        of a migration.
+      - upgrade_plan - finds past TCP clients in ``log.json``, to which 20.6 to 21.6
+        write.
+      known_issues:
+      - Some changes of this release have run on real servers of 4.1.4 and 5.0.11
+        on Linux. The others, later versions and Windows have run only with a stand-in.
+      - backup_verify, migrate - the temporary node runs as root if root owns the
+        host's database.
+      - migrate - a new cluster of 5.x has no TLS, so the old cluster's password reaches
+        it unencrypted. The playbook warns of that.
+      - migrate - the way back does not recognize every old log that was restored
+        from an earlier snapshot. It can accept a log that is up to 16 MiB too short,
+        or that has since grown past the position of the switch.
+      - status - does not warn on Windows of a node that could not start again.
+      minor_changes:
+      - A refusal is printed once. Ansible's ``fatal:`` line no longer repeats its
+        first sentence, and ``codes`` lists each code once instead of once for each
+        host.
+      - Advice names 24.10.16 as the newest release of its series.
+      - From 20.6 on, ``status`` and the playbooks that start nodes warn with ``gossip-through-proxy``
+        if a proxy variable of the inventory, of systemd or of a drop-in would take
+        the nodes' gossip. The warning prints a ``no_proxy`` that works.
+      - If a host cannot be reached, ``rolling_restart``, ``patch``, ``move_data``
+        and ``renew_certificates`` print the ``--limit`` that leaves it out. The first
+        three also do so for a replica that the voters cannot reach.
+      - The playbooks that operate a cluster wait for a quorum and for the nodes of
+        their own hosts, and no longer for a healthy cluster. An expiring certificate,
+        a member that is not in the inventory, or a replica that ``--limit`` leaves
+        out gives a warning. ``site`` and ``status`` still fail on these, and ``-e
+        quorum_until=healthy`` makes any playbook wait for health.
+      - '``ansible-doc -l`` and the site list the public modules first. The internal
+        ones appear as ``eventstore.cluster.internal.NAME``, and their former names
+        keep working.'
+      - '``rolling_restart``, ``rolling_upgrade`` and ``patch`` only warn if the controller''s
+        clock is wrong while the servers agree on the time.'
+      - es_certificates - warns, also in a dry run, when it replaces a certificate
+        with one from another root CA, which clients must trust first.
+      - es_service - the page is shorter. It has one option ``internal`` in place
+        of several, and omits ``cluster.seen``, which is still accepted and ignored.
+      - es_user - returns ``restart_required``.
+      - exporter - the new metric ``eventstore_machine_certificate_start_timestamp_seconds``
+        lets the example alert ``EventStoreCertificateEnds`` wait for the last sixth
+        of a short lifetime.
+      - migrate - before the copy, the run prints how much data will pass through
+        the controller.
+      - migrate - every preparation and switch warns if the old cluster could not
+        form again after its stop, for example because its DNS name was moved.
+      - remove - says that the database files are kept, instead of "removed, without
+        its data".
+      - restore - with ``restore_discard``, the plan says how many bytes pass through
+        the controller while the nodes are stopped.
+      - status - no longer warns of a defect of the server that no upgrade fixes,
+        such as that of the secondary indexes in 26.0.4. ``site`` and the upgrades
+        still do.
+      - upgrade_plan - no longer prints the rows ``source``, ``measured`` and ``inferred``.
+        The filter's result still has them.
+      - upgrade_plan - says that the upgrade from 21.10 is final after its last switchover.
+      - upgrade_plan, migrate - name the streams with explicit transactions if the
+        target, such as 21.10, can skip their events in reads of ``$all`` (``transactions-skipped``).
+      - upgrade_plan, rolling_upgrade, full_stop_upgrade - messages say "upgrade"
+        instead of "hop". Return values and codes keep their names.
+      release_summary: 'This release is for clusters that have been in use for a while.
+        The everyday playbooks work after a reboot, beside a hung node, a full disk
+        or a replica that is down, and ``status`` notices a log that stands still.
+        The checks before a stop count only nodes that can acknowledge a write. If
+        you have migrated to 21.10 or later with release 2.11.0, read the porting
+        guide: you may have to rebuild the stream existence filter.'
+    fragments:
+    - 2.12.0.yml
+    - connection-strings.yml
+    - downloads.yml
+    - empty-cluster.yml
+    - health.yml
+    - hold-copy.yml
+    - hosts-of-companies.yml
+    - larger-inventories.yml
+    - migrate.yml
+    - missing-ca-key.yml
+    - old-logins.yml
+    - output-once.yml
+    - reload-after-reboot.yml
+    - scale-checks-all-steps.yml
+    - server-facts.yml
+    - short-lived-certificates.yml
+    - single-node-drift.yml
+    - ssh-gap.yml
+    - stops.yml
+    - structure.yml
+    - transactions-skipped.yml
+    - waits.yml
+    release_date: '2027-01-04'
   2.2.0:
     changes:
       release_summary: 'Most playbooks now work on simulated Windows hosts; none has

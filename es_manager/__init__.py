@@ -3,4 +3,4 @@
 
 from __future__ import annotations
 
-VERSION = "2.12.0-dev"  # of the collection
+VERSION = "2.12.0"  # of the collection

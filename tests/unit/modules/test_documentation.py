@@ -19,7 +19,7 @@ KINDS = ("modules", "filter", "lookup", "inventory")
 PLUGINS = sorted(path for kind in KINDS for path in ROOT.glob(f"plugins/{kind}/**/*.py"))
 PROMISES = read_promises()
 # The releases that tests/unit/promises describes, the oldest first, and the version of all that they do not have.
-RELEASES, NEXT_RELEASE = list(dict.fromkeys(PROMISES.values())), "2.12.0"
+RELEASES, NEXT_RELEASE = list(dict.fromkeys(PROMISES.values())), "2.13.0"
 FOR_USERS = {
     "es_backup",
     "es_canary",
