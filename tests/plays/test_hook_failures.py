@@ -194,3 +194,12 @@ def test_hooks_do_not_wait_for_a_turn_after_the_last_step(site: Site) -> None:
     assert project.run(2, after=UNDEFINED)[1] == [f"after {last}", drained, f"after {last}"]
     assert project.run(0)[1] == [f"after {last}"]
     assert not list(site.lab.glob("node?/config/unfinished-hooks"))
+
+
+def test_a_failed_after_hook_is_finished_also_without_a_before_hook(cluster: Site, tmp_path: Path) -> None:
+    project = Project(cluster, tmp_path / "all", "rolling_restart", rolling_all="cluster1")
+    project.variables["eventstore_turn"] = {"after": ["after.yml"]}
+    (failed,) = project.run(2, after=UNDEFINED)[1]
+    del project.variables["rolling_all"]
+    assert project.run(0)[1] == [failed]
+    assert not list(cluster.lab.glob("node?/config/unfinished-hooks"))

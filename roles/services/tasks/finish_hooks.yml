@@ -14,7 +14,7 @@
       when: services_hooks.files.before | default([]) | length > 0 or services_hooks.can_defer | default(false)
       block:
         - name: Run the hooks after the restart
-          ansible.builtin.import_tasks: after_hooks.yml
+          ansible.builtin.include_tasks: after_hooks.yml # an import would overwrite services_hooks even if it is skipped
       rescue:
         # Ansible keeps both variables, and does not set them if an include fails.
         - name: Keep this failure out of the report of a later one
