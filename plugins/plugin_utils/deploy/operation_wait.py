@@ -53,9 +53,8 @@ def wait(
         remedies = []
         if late and gossip["has_quorum"] and set(late).isdisjoint(needed):
             remedies = [*waits.advise_leaving_out(hosts, late), *_advise_own_turn(late, stopping, absent)]
-        elif stalled:
-            again = Again({"stop_cluster": plan["cluster_name"]}, limit=stalled[:1])
-            remedies = [Remedy(f"To restart {stalled[0]} all the same", again)]
+        else:
+            remedies = [_advise_forced_restart(plan, host) for host in stalled]
         if remedies:
             answer["not_met"] = ". ".join([answer["not_met"].splitlines()[0], *map(str, remedies)])
     return {**answer, "excused": excused}
@@ -65,6 +64,10 @@ def _list_stalled_voters(plan: Plan, gossip: GossipFacts, excused: t.Sequence[st
     """List the hosts whose restart may cure a cluster that acknowledges no write, because logs stand still."""
     voters = waits.list_voting_hosts(plan) if gossip.get("is_stalled") else []
     return [host for host in excused if host in voters]
+
+
+def _advise_forced_restart(plan: Plan, host: str) -> Remedy:
+    return Remedy(f"To restart {host} all the same", Again({"stop_cluster": plan["cluster_name"]}, limit=[host]))
 
 
 def _advise_own_turn(late: t.Sequence[str], stopping: t.Container[str], absent: t.Mapping[str, str]) -> list[Remedy]:

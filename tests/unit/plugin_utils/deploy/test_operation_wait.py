@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import re
 import typing as t
 from unittest.mock import MagicMock
 
@@ -101,6 +102,12 @@ def test_a_stall_excuses_no_stop_that_cannot_cure_it(stopping: list[str], outsid
     together = {"absent": {outside: "outside"}}
     not_met = wait(HOSTS, stopping, STALLED, "no", preflight_together=together, stop_cluster="orders")["not_met"]
     assert not_met.endswith("--limit es2`") if is_advised else not_met == "no"
+
+
+def test_each_voter_that_stands_still_gets_the_command_for_its_restart() -> None:
+    together = {"absent": {"es2": "outside", "es3": "outside"}}
+    not_met = wait(HOSTS, HOSTS, STALLED, "no", preflight_together=together)["not_met"]
+    assert re.findall(r"stop_cluster=orders --limit (\S+)`", not_met) == ["es2", "es3"]
 
 
 def test_a_replica_that_is_outside_can_have_its_turn_alone() -> None:
