@@ -9,6 +9,7 @@ import textwrap
 import typing as t
 
 from ...cluster.gossip.advice_generated import ADVICE
+from ...cluster.gossip.members import MASTERS
 from ...cluster.gossip.types import ClusterFacts, MemberFacts
 from ...common import server_traits
 from ...common.errors import SEE_STATUS, Playbook, Problem, ProblemFacts, UpgradeError, format_problem_lines
@@ -212,12 +213,20 @@ def _describe_state(
             yield str(licence.SCALE_DOWN)
     if route.interrupted:
         yield "An upgrade was interrupted; the first one below finishes it"
-    if not waits.is_ready(gossip, plan):
+    if gossip.get("is_stalled") and _is_leader_too_new(members):
+        yield "No write is acknowledged, because the old nodes cannot follow the new leader"
+        yield "Finishing the upgrade cures this"
+    elif not waits.is_ready(gossip, plan):
         yield "NOT NOW: the cluster is not healthy. Fix this before the first upgrade:"
         yield from format_problem_lines(problem for problem in gossip["problems"] if problem["code"] not in ADVICE)
     if gossip["quorum_size"] == gossip["cluster_size"] and not all(hop.stops_all for hop in route.hops):
         size = gossip["cluster_size"]
         yield f"NO NODE TO SPARE: quorum needs all {size}, so a rolling upgrade stops writes for each node"
+
+
+def _is_leader_too_new(members: t.Sequence[MemberFacts]) -> bool:
+    leader = next((member["es_version"] for member in members if member["state"] in MASTERS), "")
+    return any(not server_traits.can_replicate(leader, member["es_version"]) for member in members)
 
 
 def _format_count(route: routes.Route, hops: t.Sequence[routes.Hop]) -> str:

@@ -176,6 +176,21 @@ def test_a_sick_cluster_is_told_before_the_first_hop():
     assert "NOT NOW" not in text(gossip(*["3.9.3"] * 3, problems=[advice]), "3.9.4")
 
 
+@pytest.mark.parametrize(
+    ("versions", "is_stalled", "is_cure"),
+    [
+        (["22.10.5", "21.10.11", "21.10.11"], True, True),
+        (["22.10.5", "21.10.11", "21.10.11"], False, False),
+        (["21.10.11", "22.10.5", "21.10.11"], True, False),  # the leader is old, so the stall has another cause
+    ],
+)
+def test_an_upgrade_that_cures_a_stall_is_not_advised_against(
+    versions: list[str], is_stalled: bool, is_cure: bool
+) -> None:
+    said = text(gossip(*versions, healthy=False, is_stalled=is_stalled), "22.10.5")
+    assert ("Finishing the upgrade cures this" in said, "NOT NOW" in said) == (is_cure, not is_cure)
+
+
 @pytest.mark.parametrize(("size", "quorum", "told"), [(3, 2, False), (2, 2, True), (1, 1, True)])
 def test_no_node_to_spare(size, quorum, told):
     facts = gossip(*["3.9.3"] * 3, cluster_size=size, quorum_size=quorum)
