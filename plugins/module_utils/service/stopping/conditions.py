@@ -299,13 +299,14 @@ def _no_other_is_away(case: StopContext, *, counts_replicas: bool) -> t.Iterator
         return
     there = voters | {node.key for node in (*filter(_is_replica, cluster.nodes), *case.stopped)}
     away = [node.name for node in cluster.asked if node.key not in there and (counts_replicas or votes(node))]
-    if away:
-        yield Problem(
-            OTHERS_AWAY,
-            f"{', '.join(away)} {'is' if len(away) == 1 else 'are'} not in sync, and only one host may be away",
-            "Wait until all nodes are in sync",
-            remedies=[SEE_STATUS],
-        )
+    if not away:
+        return
+    text = f"{', '.join(away)} {'is' if len(away) == 1 else 'are'} not in sync"
+    hint = "Wait until all nodes are in sync"
+    if cluster.master is None:  # only the stop of a replica gets this far
+        text = f"no leader answers this host, so {', '.join(away)} may be down"
+        hint = "If the cluster has a leader, repair this host's network"
+    yield Problem(OTHERS_AWAY, f"{text}, and only one host may be away", hint, remedies=[SEE_STATUS])
 
 
 CONDITIONS: tuple[t.Callable[[StopContext], t.Iterator[Problem]], ...] = (

@@ -306,6 +306,13 @@ def test_maintenance_needs_all_other_voters_and_no_replica(seen, going, away):
     assert [problem.text.partition(" not in sync")[0] for problem in found] == away
 
 
+def test_a_replica_that_is_cut_off_does_not_know_whether_the_voters_are_in_sync() -> None:
+    seen = cluster(*(node(number, REFUSED) for number in (1, 2, 3)), node(4, LEADERLESS))
+    (problem,) = conditions.find_refusals([seen], stop(4), maintenance=True)
+    assert problem.code == conditions.OTHERS_AWAY
+    assert problem.text == "no leader answers this host, so n1, n2, n3 may be down, and only one host may be away"
+
+
 @pytest.mark.parametrize(
     ("versions", "going", "is_refused"),
     [
