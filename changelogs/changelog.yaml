@@ -776,6 +776,8 @@ releases:
         are not yet in force, and print the restart that finishes them. A removed
         administrator could still write, and the advice of the first ``site`` went
         in a circle. ``status`` lists the defect.
+      - hooks - if ``eventstore_turn`` had no ``before`` hook, every run after a failed
+        ``after`` hook failed too, without running it.
       - migrate - ``migrate_back`` no longer counts the metadata with which a projection
         begins a stream as an event of a client.
       - migrate - a failed run said that neither cluster takes writes although it
@@ -959,7 +961,7 @@ releases:
     - structure.yml
     - transactions-skipped.yml
     - waits.yml
-    release_date: '2027-01-04'
+    release_date: '2027-01-05'
   2.2.0:
     changes:
       release_summary: 'Most playbooks now work on simulated Windows hosts; none has
