@@ -8,8 +8,7 @@ It changes only the wording of a refusal:
   - "stopping/conditions._a_majority_is_left: always `case.left`"
 The rest of the condition implies this part:
   - "stopping/conditions._those_left_are_caught_up: without `late`"
-The nodes that are left, and those that have answered, are never None:
-  - "stopping/conditions.Case._count_needed: always `node`"
+A node that has answered always has a view:
   - "stopping/conditions._its_nodes_belong_to_no_other_cluster: always `node.view`"
 A view always has a target, so None in this set matches none:
   - "stopping/conditions._ignore_views_of: without `node.target`"

@@ -289,12 +289,14 @@ def test_a_machine_that_is_away_for_long_is_the_only_one(seen, going, away):
 
 
 FORGOTTEN = cluster_of("Leader", "Follower", "Follower")
+FIVE_AND_REPLICA = cluster_of("Leader", "Follower", "Follower", "Follower", "Follower", "ReadOnlyReplica")
 
 
 @pytest.mark.parametrize(
     ("seen", "going", "away"),
     [
         (cluster(*(node(n, FIVE) for n in (1, 2, 3, 4)), node(5, REFUSED), size=5), 2, ["n5 is"]),
+        (cluster(*(node(n, FIVE_AND_REPLICA if n < 5 else REFUSED) for n in range(1, 7)), size=5), 2, ["n5 is"]),
         (cluster(*(node(n, REPLICA) for n in (1, 2, 3)), node(4, REFUSED)), 2, []),
         (cluster(*(node(n, FORGOTTEN) for n in (1, 2, 3)), node(4, REFUSED)), 2, []),
         (cluster(node(1, REPLICA), node(2, REPLICA), node(3, REFUSED), node(4, REPLICA)), 4, ["n3 is"]),

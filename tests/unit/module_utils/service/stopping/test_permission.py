@@ -849,6 +849,7 @@ def test_only_a_stuck_leader_itself_may_be_stopped(monkeypatch: pytest.MonkeyPat
 def test_a_follower_that_stands_still_is_away_for_maintenance(monkeypatch: pytest.MonkeyPatch) -> None:
     write_steadily(monkeypatch, lambda end: (f"Master at={end}", *[f"Slave at={end}"] * 3, "Slave at=999"))
     permit(cluster(cluster_size=5))
+    permit(cluster(cluster_size=5, whole=True))  # it asks only that no node is away
     with pytest.raises(ServiceError, match=r"n5 is not in sync.*others-away"):
         permit(cluster(cluster_size=5, maintenance=True))
 
