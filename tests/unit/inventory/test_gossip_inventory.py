@@ -16,7 +16,7 @@ from ansible.plugins.loader import fragment_loader
 from ansible.utils.plugin_docs import add_fragments
 
 from ansible_collections.eventstore.cluster.plugins.inventory.gossip import DOCUMENTATION, InventoryModule
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import facts, machines
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import facts, machines, replication
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.sweep import REFUSED, Request, Result
 from tests.doubles.gossip import picture
@@ -57,6 +57,7 @@ def asked(monkeypatch: pytest.MonkeyPatch) -> list[str]:
 
     monkeypatch.setattr(facts.sweep.Sweeper, "sweep", sweep)
     monkeypatch.setattr(facts, "CONFIRM_AFTER_S", 0.0)  # node3 is a doubt, which a second sweep would settle
+    monkeypatch.setattr(replication, "STANDSTILL_S", 0.0)  # the follower's log never moves
     return requests
 
 
