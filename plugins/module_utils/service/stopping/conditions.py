@@ -240,8 +240,15 @@ def _there_is_one_leader(case: StopContext) -> t.Iterator[Problem]:
 
 
 def _all_views_agree(case: StopContext) -> t.Iterator[Problem]:
-    if not case.cluster.agreed:
-        yield Problem("disagree", "the nodes do not agree on leader and states", _WAIT, remedies=[SEE_STATUS])
+    cluster = case.cluster
+    if cluster.agreed:
+        return
+    hint = _WAIT
+    replicas = [node for node in cluster.nodes if node.view and not votes(node)]
+    if _ignore_views_of(cluster, replicas).agreed:
+        names = ", ".join(node.name for node in replicas)
+        hint += f". The voters agree, so if it persists, repair the network of the replicas ({names}), or stop them"
+    yield Problem("disagree", "the nodes do not agree on leader and states", hint, remedies=[SEE_STATUS])
 
 
 def _size_is_right(case: StopContext) -> t.Iterator[Problem]:

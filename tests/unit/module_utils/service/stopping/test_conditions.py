@@ -308,6 +308,14 @@ def test_maintenance_needs_all_other_voters_and_no_replica(seen, going, away):
     assert [problem.text.partition(" not in sync")[0] for problem in found] == away
 
 
+@pytest.mark.parametrize(("dissenter", "is_named"), [(4, True), (3, False)])
+def test_a_replica_that_alone_disagrees_is_named(dissenter: int, is_named: bool) -> None:
+    other = {**REPLICA, "10.0.0.2": "Follower dead"}
+    seen = cluster(*(node(number, other if number == dissenter else REPLICA) for number in (1, 2, 3, 4)))
+    (problem,) = (each for each in conditions.find_refusals([seen], stop(1)) if each.code == "disagree")
+    assert ("repair the network of the replicas (n4), or stop them" in problem.hint) is is_named
+
+
 def test_a_replica_that_is_cut_off_does_not_know_whether_the_voters_are_in_sync() -> None:
     seen = cluster(*(node(number, REFUSED) for number in (1, 2, 3)), node(4, LEADERLESS))
     (problem,) = conditions.find_refusals([seen], stop(4), maintenance=True)
