@@ -68,7 +68,8 @@ def machine(tmp_path, monkeypatch):
         }
         made = plan({f"node{n}": {"eventstore_int_ip": f"127.0.71.{n}", **group} for n in (1, 2, 3)})
         assert made["problems"] == []
-        return {**made["hosts"]["node1"], "dns": made["dns"], "provider": made["provider"]}
+        # The plan warns of a run directory in /tmp, which is where tmp_path usually is.
+        return {**made["hosts"]["node1"], "dns": made["dns"], "provider": made["provider"], "notes": []}
 
     monkeypatch.setattr(discovery, "resolve", lambda _name, **_: ["127.0.71.3", "127.0.71.2", "127.0.71.1"])
     return make
