@@ -162,6 +162,8 @@ class Progress:
         command = [*job.command, f"--junitxml={report}"] if job.is_pytest else job.command
         environment = {**os.environ, "PATH": f"{BIN}{os.pathsep}{os.environ['PATH']}", "LAB_HOSTS_REQUIRED": "1"}
         environment.pop("PYTHONDONTWRITEBYTECODE", None)
+        for name in ("ARGS", "MAKEFLAGS"):  # those of make test-slow would reach each make that a test runs
+            environment.pop(name, None)
         played, digest = log.with_suffix(".played"), playbook_record.compute_digest(job.name)
         played.write_text("")
         environment["PLAYED_PLAYBOOKS"] = str(played)

@@ -96,3 +96,10 @@ def test_only_a_job_that_has_really_passed_is_remembered(tmp_path: Path, body: s
     command = (sys.executable, "-m", "pytest", "--disable-plugin-autoload", str(tmp_path))
     assert Progress(tmp_path / "run").run(Job("one", command, is_pytest=True), "abc1234") is passes
     assert ("one" in Progress(tmp_path / "run").passed) is passes
+
+
+def test_the_arguments_of_make_do_not_reach_a_job(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("ARGS", "--known")
+    monkeypatch.setenv("MAKEFLAGS", " -- ARGS=--known")
+    job = Job("one", ("sh", "-c", 'test -z "$ARGS$MAKEFLAGS"'))
+    assert Progress(tmp_path).run(job, "abc1234")
