@@ -767,6 +767,8 @@ releases:
       - es_service - a reload works after the host has rebooted. ``renew_certificates``
         and ``site`` failed at the first host because ``/run/eventstore`` was gone,
         so the other nodes kept their old certificates.
+      - es_service - if a running node exits to truncate its log while the task checks
+        it, the task waits for its next start instead of failing.
       - es_service - makes the switchover with the node's certificate also if only
         the leader refuses the password.
       - es_user - waits 45 seconds instead of 15 for a change to reach all nodes,

@@ -413,7 +413,9 @@ class Control:
                 _send_signal(pid, signal.SIGKILL)  # it has said that it exits, and would only be in the way
                 wait_until(ended, bool, timeout_s=KILL_TIMEOUT_S)
             pending = self._read_truncations()
-            if fresh and self._read_end().again and not self.check_crash_loop():
+            # A running node truncates, too, if the others have just elected a leader that is behind it.
+            may_come_back = fresh or (self._definition.kind == "database" and not self._check_mode)
+            if may_come_back and self._read_end().again and not self.check_crash_loop():
                 self._truncations, provider = pending, self._provider
                 again = wait_until(lambda: provider.pid() if provider.is_active() else None, bool, timeout_s=timeout_s)
                 self._wait_until_ready(result, again.last, fresh=True)

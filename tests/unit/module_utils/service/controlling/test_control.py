@@ -599,6 +599,25 @@ def test_check_mode_expects_nothing_that_an_earlier_task_would_have_made(host: H
     assert verify(host.make({"effective": None}, check_mode=True)) == Outcome()
 
 
+@pytest.mark.parametrize(
+    ("facts", "check_mode", "said"),
+    [
+        pytest.param({"printed": TRUNCATES}, False, "", id="it truncates"),
+        pytest.param({"printed": TRUNCATES}, True, "must restart to truncate", id="check mode starts nothing"),
+        pytest.param({**MANAGER, "printed": TRUNCATES}, False, "it exited within", id="the line is its node's"),
+        pytest.param({}, False, "it exited within", id="it crashes"),
+    ],
+)
+def test_a_running_node_may_exit_to_truncate_while_it_is_checked(
+    host: Host, facts: Facts, check_mode: bool, said: str
+) -> None:
+    """A former leader does so when the other nodes, which were down, have elected one of themselves."""
+    host.at(1, alive={}, active=False, seen=Host.seen)
+    with expect(said):
+        verify(host.make({**SILENT, **facts}, check_mode=check_mode))
+    assert host.done.count("start") == (0 if said else 1)
+
+
 def test_no_reload_is_sent_in_check_mode_or_to_a_node_that_cannot_take_it(host: Host) -> None:
     host.patch(control, "reload", SimpleNamespace(refuse=lambda *_node: None, run=lambda *_node: host.seen))
     for check_mode, answer in ((True, {}), (False, ANSWER)):
