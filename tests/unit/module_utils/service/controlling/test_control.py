@@ -430,13 +430,14 @@ def test_a_node_of_3_that_has_given_up_is_killed_and_waited_for(host: Host) -> N
     assert (host.done, host.clock.now) == (["start", "SIGKILL 101"], 2)
 
 
-def test_the_process_that_systemd_starts_after_a_truncation_is_found(host: Host) -> None:
+@pytest.mark.parametrize("facts", [{}, MANAGER])
+def test_the_process_that_systemd_starts_after_a_truncation_is_found(host: Host, facts: Facts) -> None:
     def refresh() -> bool:
         host.main = max(host.alive, default=None)  # as with systemd, the pid is that of the last is_active
         return True
 
     host.at(2, alive={CHILD: 1})
-    host.make({**DOWN, "exits": [TRUNCATES], "is_active": refresh}).start(host.result)
+    host.make({**DOWN, **facts, "exits": [TRUNCATES], "is_active": refresh}).start(host.result)
     assert (host.done, host.clock.now) == (["start", "record db"], 2)
 
 
