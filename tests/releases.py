@@ -25,6 +25,7 @@ COMMITS = {
     "2.9.0": "b0934dbd",
     "2.10.0": "876b5989",
     "2.11.0": "d4c8bd11",
+    "2.12.0": "2965c02c",
 }
 _PARTS = ("es_manager", "galaxy.yml", "meta", "playbooks", "plugins", "roles")
 
