@@ -2,7 +2,7 @@
 ---
 namespace: eventstore
 name: cluster
-version: 2.12.0
+version: 3.0.0-dev
 readme: README.md
 authors:
   - The eventstore.cluster founders
@@ -20,7 +20,7 @@ tags:
   - windows
 dependencies: {}
 repository: not published # Galaxy's importer requires a value
-# The collection consists of meta, plugins, roles, playbooks and es_manager with their texts; lab and tests are in the repository only.
+# The collection consists of meta, plugins, roles, playbooks and es_manager with the manual and the examples; lab and tests are in the repository only.
 build_ignore:
   - .*
   - __pycache__
@@ -29,8 +29,6 @@ build_ignore:
   - ansible.cfg
   - collections
   - dist
-  - examples/awx # Galaxy's importer looks for the playbooks that it imports
-  - examples/two_clusters # likewise
   - inventory
   - lab
   - molecule

@@ -1,16 +1,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 title: eventstore.cluster
-is_other_project: false
+is_other_project: true # so that it lists no plugins, and runs in a checkout
 changes_file: changelog.yaml
 changes_format: combined
 keep_fragments: false
 mention_ancestor: true
-new_plugins_after_name: removed_features
 notesdir: fragments
 output:
   - file: CHANGELOG.md
     format: md
+    global_toc: false
 prelude_section_name: release_summary
 prelude_section_title: Release Summary
 sanitize_changelog: true
@@ -20,9 +20,9 @@ sections:
   - [minor_changes, Minor Changes]
   - [breaking_changes, Breaking Changes / Porting Guide]
   - [deprecated_features, Deprecated Features]
-  - [removed_features, Removed Features (previously deprecated)]
+  - [removed_features, Removed Features]
   - [bugfixes, Bugfixes]
   - [known_issues, Known Issues]
 trivial_section_name: trivial
-use_fqcn: true
+changelog_nice_yaml: true
 vcs: none

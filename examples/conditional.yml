@@ -22,8 +22,7 @@
 
     - name: Choose the first host that is not the leader
       ansible.builtin.set_fact:
-        conditional_host: "{{ ansible_facts.es_gossip.members | selectattr('in_sync')
-          | rejectattr('host', 'equalto', ansible_facts.es_gossip.master.host) | map(attribute='host') | first | default('') }}"
+        conditional_host: "{{ ansible_facts.es_gossip.followers | first | default('') }}"
       run_once: true
 
     - name: Check that the cluster can lose the nodes of this host

@@ -17,6 +17,10 @@ lab:
   vars:
     ansible_connection: local
     ansible_python_interpreter: "{{ ansible_playbook_python }}"
+    # The lab is open, so that curl needs no secret. Without these lines, a cluster gets a generated password and serves no anonymous client.
+    eventstore_admin_password: changeit
+    eventstore_default_acl: "{{ lab_open_acl if eventstore_version | string is version('23.6', '<') and eventstore_tls | default('') != 'insecure' else {} }}"
+    lab_open_acl: {user_streams: {read: [$all], write: [$all], delete: [$all], read_metadata: [$all], write_metadata: [$all]}}
     lab_directory: "{{ inventory_dir | dirname }}/.lab"
     lab_machine: "{{ lab_directory }}/{{ inventory_hostname }}"
     lab_nameserver: 127.0.0.10:15353

@@ -20,5 +20,34 @@
   vars:
     preflight_playbook: backup
   tasks:
+    - name: Read the state of the cluster
+      eventstore.cluster.es_gossip_facts: &gossip
+        cluster: "{{ preflight_plan.cluster }}"
+        await_election: true
+      run_once: true
+
+    - name: Look for a node that is in sync
+      eventstore.cluster.es_step: {run: backup.look_for_node}
+      register: __backup_node
+      run_once: true
+
+    - name: Look for the nodes at their deployed addresses, which may differ from the inventory
+      when: not __backup_node.is_found
+      ignore_unreachable: true
+      block:
+        - name: Read what is deployed
+          ansible.builtin.import_role:
+            name: eventstore.cluster.preflight
+            tasks_from: look.yml
+
+        - name: Use the deployed addresses
+          ansible.builtin.import_role:
+            name: eventstore.cluster.preflight
+            tasks_from: follow
+
+        - name: Read the state of the cluster again
+          eventstore.cluster.es_gossip_facts: *gossip
+          run_once: true
+
     - name: Make the backup
       ansible.builtin.import_tasks: tasks/back_up.yml

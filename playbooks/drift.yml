@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Compares the options of the running nodes with the plan, over HTTP, and fails if they differ. It logs in to the machines only to find a node that does not
+# Compares the options of the running nodes with the plan, over HTTP, and fails if they differ. It logs in to the machines only if a node differs or does not
 # answer. With eventstore_admin_password, playbook status compares them too, but does not fail.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
@@ -11,36 +11,18 @@
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
-  vars:
-    drift_found: "{{ drift_first if drift_again is skipped else drift_again }}"
   tasks:
     - name: Read the options of every node
-      eventstore.cluster.es_drift: &user
-        user: "{{ eventstore_admin_user | default(omit) }}"
-        password: "{{ eventstore_admin_password | default(omit) }}"
+      eventstore.cluster.es_step: {run: drift.check_planned}
       register: drift_first
       run_once: true
 
-    - name: Retry unanswered nodes at their deployed addresses
-      when: drift_first.compared | length < preflight_plan.endpoints | selectattr('kind', 'eq', 'database') | length
+    - name: Look at the hosts if a node differs or does not answer
+      when: not drift_first.is_as_planned
       block:
         - name: Read the deployed node addresses
-          eventstore.cluster.es_servers:
-            nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
-          register: status_services
+          eventstore.cluster.es_step: {run: servers.inspect}
 
-        - name: Read the options of every node at its deployed address
-          eventstore.cluster.es_drift: *user
-          register: drift_again
+        - name: Check for configuration drift
+          eventstore.cluster.es_step: {run: drift.check_deployed}
           run_once: true
-
-    - name: Check for configuration drift
-      eventstore.cluster.es_refuse:
-        problems: "{{ drift_found.problems }}"
-      when: drift_found.problems | length > 0
-      run_once: true
-
-    - name: Show which nodes were compared
-      eventstore.cluster.es_report:
-        outcome: ["As planned: {{ drift_found.compared | join(', ') }}"]
-      run_once: true

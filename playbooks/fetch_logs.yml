@@ -14,23 +14,11 @@
   gather_facts: false
   tasks:
     - name: Read the deployed node addresses
-      eventstore.cluster.es_servers:
-        nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
-      register: status_services
+      eventstore.cluster.es_step: {run: servers.inspect}
 
     - name: Collect the logs of each host
-      eventstore.cluster.es_collect:
-        path: "{{ support_directory | default(lookup('ansible.builtin.env', 'PWD')) }}"
-        since: "{{ logs_since | default(omit) }}"
-        before: "{{ logs_until | default(omit) }}"
-        all: false
-      register: fetch_logs_done
+      eventstore.cluster.es_step: {run: support.collect_logs}
 
     - name: Show the path of the file
-      eventstore.cluster.es_report:
-        outcome: ["{{ fetch_logs_found if fetch_logs_files | sum > 0 else fetch_logs_nothing }}"]
-      vars:
-        fetch_logs_files: "{{ ansible_play_hosts | map('extract', hostvars, ['fetch_logs_done', 'files']) }}"
-        fetch_logs_found: "Collected in {{ fetch_logs_done.archive }}"
-        fetch_logs_nothing: "No log has a line in this time span, so there is no file. Times are in UTC, unless they have a zone as in 2026-11-28T09:30+02:00"
+      eventstore.cluster.es_step: {run: support.show_logs}
       run_once: true

@@ -16,69 +16,63 @@
     check_playbook: full_stop_upgrade
 
 - name: Plan the upgrade and install the new version next to the old one
-  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
+  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_hosts(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   max_fail_percentage: 0
   vars: &full_stop
-    upgrade_stop_all: true
     preflight_playbook: full_stop_upgrade
     services_hold: full_stop_upgrade
-    services_hold_arguments:
-      stop_cluster: "{{ preflight_plan.cluster_name }}"
-      upgrade_accept: "{{ upgrade_accept | default('') }}"
-      upgrade_from: "{{ upgrade_from | default('') }}"
-      upgrade_shortest: "{{ 'true' if lookup('eventstore.cluster.es_option', 'upgrade_shortest') else '' }}"
-      lost: "{{ preflight_plan.lost | default([]) | join(',') }}"
   tasks:
-    - name: Plan the upgrade
+    - name: Check the plan and every host
       ansible.builtin.import_role:
-        name: eventstore.cluster.upgrade
-        tasks_from: main.yml
+        name: eventstore.cluster.preflight
+        tasks_from: checks.yml
+      vars:
+        preflight_other_version: true
+
+    - name: Plan the upgrade
+      ansible.builtin.import_tasks: tasks/upgrade_check.yml
+      vars:
+        upgrade_stops_all: true
+
+    - name: Record the running projections
+      eventstore.cluster.es_step: {run: health.check}
+      run_once: true
+
+    # In a real run, the stop of the leader does this.
+    - name: Check that no subscription would skip events
+      eventstore.cluster.es_step: {run: upgrade.protect_subscriptions}
+      when: ansible_check_mode
+      run_once: true
+
+    - name: Check the certificates of all hosts for the new version
+      ansible.builtin.import_role:
+        name: eventstore.cluster.certificates
+        tasks_from: check
+      when: upgrade_decision.has_hop
 
     - name: Install the new version next to the old one
-      ansible.builtin.import_role:
-        name: eventstore.cluster.upgrade
-        tasks_from: stage.yml
+      ansible.builtin.import_tasks: tasks/upgrade_stage.yml
 
 - name: Stop all nodes and start them with the new version
-  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
+  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_hosts(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   vars: *full_stop
   tasks:
-    - name: Stop the nodes of the previous version
-      ansible.builtin.include_role:
-        name: eventstore.cluster.upgrade
-        tasks_from: stop.yml
+    - name: Stop the nodes of the previous version, and start them in the new one
+      ansible.builtin.include_tasks: tasks/full_stop.yml
       when: not ansible_check_mode
 
-    - name: Start the nodes in the new version
-      ansible.builtin.include_role:
-        name: eventstore.cluster.upgrade
-        tasks_from: start.yml
-      when: not ansible_check_mode
+    # It would shut out a host that is added later.
+    - name: Remove the firewall of the replication port, which only versions up to 5.x have
+      eventstore.cluster.es_step: {run: firewall.retire}
+      when: preflight_look.deployed.replication_port is defined
 
-    - name: Wait until the cluster is stable
-      ansible.builtin.import_role:
-        name: eventstore.cluster.quorum
-        tasks_from: end
-      vars:
-        quorum_until: ready
-        quorum_settle: 5
-        quorum_version: true
-        quorum_done: "{{ 'upgraded to ' ~ preflight_plan.version if upgrade_hop | length > 0 else 'checked, with nothing to upgrade,' }}"
-      # With --check the nodes of the previous version still run, and those of 5.x do not answer as later ones do.
-      when: not ansible_check_mode or (upgrade_previous.endpoints | default(preflight_plan.endpoints)) == preflight_plan.endpoints
-
-    - name: Say what a dry run would do
-      eventstore.cluster.es_report:
-        outcome: "{{ preflight_plan | eventstore.cluster.es_outcome('upgraded to ' ~ preflight_plan.version,
-          ansible_play_hosts_all, ansible_play_hosts, check=true) }}"
-      when: quorum_health is skipped
+    - name: Wait for the cluster, and show it
+      eventstore.cluster.es_step: {run: upgrade.conclude}
       run_once: true
 
     - name: Finish the upgrade
-      ansible.builtin.import_role:
-        name: eventstore.cluster.upgrade
-        tasks_from: finish.yml
+      ansible.builtin.import_tasks: tasks/upgrade_finish.yml

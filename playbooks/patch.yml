@@ -18,94 +18,46 @@
   vars:
     preflight_playbook: patch
     services_hold: patch
-    quorum_stopping: "{{ ansible_play_hosts if eventstore_turn.patch | default([]) else
-      (patch_machines | selectattr('patch_found.updates') | list + patch_machines | selectattr('patch_found.reboot') | list)
-      | map(attribute='inventory_hostname') }}"
-    patch_machines: "{{ ansible_play_hosts | map('extract', hostvars) }}"
   tasks:
     - name: Check the hosts
       ansible.builtin.import_role:
         name: eventstore.cluster.preflight
         tasks_from: machines
 
-    # An interrupted run has left a machine stopped: without it no other one can be stopped.
     - name: Start stopped services
-      ansible.builtin.import_role:
-        name: eventstore.cluster.services
-        tasks_from: service
-      when: preflight_together.absent[inventory_hostname] | default('') != 'hung' # it would never answer
+      eventstore.cluster.es_step: {run: service.revive}
+      register: services_results
 
     - name: Check for pending updates and reboots
-      eventstore.cluster.es_patch:
-        update: "{{ eventstore_turn.patch | default([]) | length == 0 }}"
-      check_mode: true
-      register: patch_found
-      changed_when: ansible_check_mode and patch_found.updates is defined and patch_needed
-      vars: &needed
-        services_hold: patch
-        patch_needed: "{{ patch_found.updates | length > 0 or patch_found.reboot | length > 0 or eventstore_turn.patch | default([]) | length > 0 }}"
+      eventstore.cluster.es_step: {run: patch.plan}
 
     - name: Check the hooks before the first stop
       ansible.builtin.import_role:
         name: eventstore.cluster.services
         tasks_from: check_hooks.yml
       vars:
-        <<: *needed
-        services_has_turn: "{{ patch_needed }}"
-        services_hook_kinds: [before, patch, after]
+        services_has_updates: true
 
     - name: Wait until the nodes are in sync
-      ansible.builtin.import_role:
-        name: eventstore.cluster.quorum
-        tasks_from: end
-      vars:
-        quorum_until: ready
-        quorum_restarts: true
-        quorum_done: patched
-        quorum_show: "{{ ansible_check_mode }}"
+      eventstore.cluster.es_step: {run: turn.await_start, done: patched, restarts: true}
+      register: services_ready
+      run_once: true
 
     - name: Finish the hooks of an earlier run
       ansible.builtin.include_role:
         name: eventstore.cluster.services
         tasks_from: finish_all_hooks.yml
-      when: ansible_play_hosts | map('extract', hostvars) | map(attribute='services_hooks.is_unfinished', default=false) is any
+      when: services_ready.unfinished | length > 0
 
     - name: Check the subscriptions before the first stop
-      ansible.builtin.import_role:
-        name: eventstore.cluster.quorum
-        tasks_from: backlogs
+      eventstore.cluster.es_step: {run: turn.protect_backlogs}
+      run_once: true
 
-- name: Update each host that needs it, the leader's last
-  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_leader_last(groups, hostvars | default({})) }}"
-  strategy: ansible.builtin.linear
-  gather_facts: false
-  serial: 1
+- name: Update one host at a time, the leader's last
+  ansible.builtin.import_playbook: take_turns.yml
   vars:
-    <<: *needed
-    rolling_last_turn: "{{ inventory_hostname == ansible_play_hosts_all | last }}"
-  tasks:
-    - &turn
-      name: Update this host if it needs it
-      ansible.builtin.import_role:
-        name: eventstore.cluster.rolling
-        tasks_from: update
-      vars:
-        rolling_patch: "{{ patch_needed }}"
-
-- name: Update a host whose node has become leader in the meantime
-  hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
-  strategy: ansible.builtin.linear
-  gather_facts: false
-  serial: 1
-  vars:
-    <<: *needed
-    rolling_last_turn: true
-  tasks:
-    - name: End the play if no host is left
-      ansible.builtin.meta: end_play
-      when: ansible_play_hosts_all | map('extract', hostvars) | selectattr('services_patched.postponed', 'defined') | length == 0
-
-    - *turn
+    services_work: patch.yml
+    services_hold: patch
 
 - name: Show the cluster
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
@@ -113,18 +65,8 @@
   gather_facts: false
   tasks:
     - name: Check that the installed updates are in effect
-      eventstore.cluster.es_patch:
-        update: false
-        verify: true
-      check_mode: true
-      changed_when: false
-      when: not ansible_check_mode
+      eventstore.cluster.es_step: {run: patch.verify}
 
     - name: Wait until the cluster is stable
-      ansible.builtin.import_role:
-        name: eventstore.cluster.quorum
-        tasks_from: end
-      vars:
-        quorum_until: ready
-        quorum_done: patched, where that was needed,
-      when: not ansible_check_mode
+      eventstore.cluster.es_step: {run: patch.conclude}
+      run_once: true

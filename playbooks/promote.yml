@@ -15,7 +15,7 @@
     check_playbook: promote
 
 - name: Give each node its role
-  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
+  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_hosts(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   any_errors_fatal: true # each step depends on all before it
@@ -23,5 +23,45 @@
     preflight_playbook: promote
     services_hold: promote
   tasks:
-    - name: Inspect the nodes and run each step
-      ansible.builtin.import_tasks: tasks/promote.yml
+    # What runs and what the logs have tells where the cluster is, so that an interrupted run goes on there.
+    - name: Collect the state of each host
+      ansible.builtin.import_role:
+        name: eventstore.cluster.preflight
+        tasks_from: look.yml
+
+    - name: Read the log of each node
+      eventstore.cluster.es_step: {run: promote.read_log}
+
+    - name: Plan the steps
+      eventstore.cluster.es_step: {run: promote.decide}
+      register: promotion
+      run_once: true
+
+    - name: Choose the fencing method
+      eventstore.cluster.es_step: {run: promote.choose_fence}
+      run_once: true
+
+    - name: Check that this host can be fenced
+      eventstore.cluster.es_step: {run: fence.check}
+      when: promotion.prepares
+
+    - name: Check the hooks before the first stop
+      ansible.builtin.import_role:
+        name: eventstore.cluster.services
+        tasks_from: check_hooks.yml
+      vars:
+        services_has_turn: "{{ inventory_hostname in promotion.turns }}"
+      when: promotion.runs_hooks
+
+    - name: Preview the events that were not replicated
+      ansible.builtin.include_tasks: tasks/promote_count.yml
+      when: promotion.has_old_data and promotion.only_previews
+
+    - name: Say what a dry run would do, or require the name of the cluster
+      eventstore.cluster.es_step: {run: promote.end_preview}
+      when: promotion.only_previews
+      run_once: true
+
+    - name: Change the roles
+      ansible.builtin.include_tasks: tasks/promote_run.yml
+      when: not promotion.only_previews

@@ -61,12 +61,5 @@
         tasks_from: data.yml
 
     - name: Show the result
-      eventstore.cluster.es_report:
-        outcome: "{{ preflight_plan | eventstore.cluster.es_outcome(remove_done, ansible_play_hosts_all, ansible_play_hosts, check=ansible_check_mode)
-          + remove_kept + ['Logs, earlier versions of the software, copies of configuration files without secrets, and the account of the services stay.']
-          + remove_secrets }}"
-      vars:
-        remove_secrets: "{{ ansible_play_hosts | map('extract', hostvars, ['__services_secrets', 'msg']) | select | list }}"
-        remove_done: "{{ 'removed, with its data,' if database_remove_data | default('') else 'uninstalled' }}"
-        remove_kept: "{{ [] if database_remove_data | default('') else ['The database files are kept.'] }}"
+      eventstore.cluster.es_step: {run: remove.show}
       run_once: true

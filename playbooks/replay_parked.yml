@@ -16,12 +16,5 @@
   gather_facts: false
   tasks:
     - name: Replay the messages and wait for their acknowledgements
-      eventstore.cluster.es_replay:
-        cluster: "{{ preflight_plan.cluster }}"
-        user: "{{ eventstore_admin_user | default(omit) }}"
-        password: "{{ eventstore_admin_password | default(omit) }}"
-        stream: "{{ replay_stream | default('') }}"
-        group: "{{ replay_group | default('') }}"
-        limit: "{{ replay_limit | default(omit) }}"
-        start: "{{ replay_from | default(omit) }}"
+      eventstore.cluster.es_step: {run: replay.run}
       run_once: true

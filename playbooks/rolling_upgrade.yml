@@ -17,13 +17,12 @@
     check_playbook: rolling_upgrade
 
 - name: Plan the upgrade and install the new version next to the old one
-  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
+  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_hosts(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   max_fail_percentage: 0
   vars:
     preflight_playbook: rolling_upgrade
-    __rolling_upgrade_resumes: true # the last play enables the projections, so es_upgrade may stop them
   tasks:
     - name: Check the hosts
       ansible.builtin.import_role:
@@ -33,62 +32,51 @@
         preflight_other_version: true
         preflight_certificates: true
 
-    - name: Plan the upgrade, install the new version, and start stopped hosts
-      ansible.builtin.import_role:
-        name: eventstore.cluster.upgrade
-        tasks_from: prepare.yml
-
-- name: Upgrade one host at a time, the leader last
-  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_leader_last(groups, hostvars | default({}))
-    | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
-  strategy: ansible.builtin.linear
-  gather_facts: false
-  serial: 1
-  tasks:
-    - name: Upgrade this host
-      ansible.builtin.import_role:
-        name: eventstore.cluster.upgrade
-        tasks_from: next.yml
+    - name: Plan the upgrade
+      ansible.builtin.import_tasks: tasks/upgrade_check.yml
       vars:
-        upgrade_last_turn: "{{ inventory_hostname == ansible_play_hosts_all | last }}"
+        upgrade_stops_all: false
 
-- name: Upgrade a host whose node has become leader in the meantime
-  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
-  strategy: ansible.builtin.linear
-  gather_facts: false
-  serial: 1
-  tasks:
-    - name: Upgrade this host
+    - name: Check the hooks before the first stop
       ansible.builtin.import_role:
-        name: eventstore.cluster.upgrade
-        tasks_from: rest.yml
+        name: eventstore.cluster.services
+        tasks_from: check_hooks.yml
       vars:
-        upgrade_last_turn: true
+        services_may_pause: "{{ upgrade_decision.pauses }}"
 
-- name: Wait until the cluster is stable
-  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
-  strategy: ansible.builtin.linear
-  gather_facts: false
-  tasks:
-    - name: Enable the projections that the upgrade has stopped
-      eventstore.cluster.es_upgrade:
-        step: resume
-      when: upgrade_reviewed.disabled | default([]) | length > 0
+    - name: Install the new version next to the old one
+      ansible.builtin.import_tasks: tasks/upgrade_stage.yml
+
+    - name: Find the leader and record the running projections
+      eventstore.cluster.es_step: {run: upgrade.find_leader}
+      register: upgrade_found
       run_once: true
 
-    - name: Wait until the cluster is stable
-      ansible.builtin.import_role:
-        name: eventstore.cluster.quorum
-        tasks_from: end
-      vars:
-        quorum_until: ready
-        quorum_settle: 5
-        upgrade_is_paused: "{{ upgrade_hop | length > 0 and lookup('eventstore.cluster.es_option', 'upgrade_pause') }}"
-        quorum_version: "{{ not upgrade_is_paused }}"
-        quorum_done: "{{ '' if upgrade_is_paused else ('taken back to ' if upgrade_abandon | default('') else 'upgraded to ') ~ preflight_plan.version
-          if upgrade_hop | length > 0 else 'checked, with nothing to upgrade,' }}"
+    - name: Check that no subscription would skip events
+      eventstore.cluster.es_step: {run: upgrade.protect_subscriptions}
+      run_once: true
+
+    - name: Finish what an earlier run has left
+      ansible.builtin.include_tasks: tasks/upgrade_resume.yml
+      when: upgrade_found.is_interrupted
+
+- name: Upgrade one host at a time, the leader's last
+  ansible.builtin.import_playbook: take_turns.yml
+  vars:
+    services_decides: upgrade.prepare_turn
+    services_work: service.yml
+    services_state: restarted
+    services_previous: "{{ upgrade_previous.plan }}"
+    services_fails: upgrade.fail_turn
+
+- name: Wait until the cluster is stable
+  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_hosts(hostvars | default({})) }}"
+  strategy: ansible.builtin.linear
+  gather_facts: false
+  tasks:
+    - name: Wait for the cluster, and show it
+      eventstore.cluster.es_step: {run: upgrade.conclude}
+      run_once: true
 
     - name: Finish the upgrade
-      ansible.builtin.import_role:
-        name: eventstore.cluster.upgrade
-        tasks_from: finish.yml
+      ansible.builtin.import_tasks: tasks/upgrade_finish.yml

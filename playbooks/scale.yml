@@ -13,14 +13,10 @@
     check_playbook: scale
 
 - name: Change the size of the cluster
-  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
+  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_hosts(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   any_errors_fatal: true
   tasks:
     - name: Run each step
-      ansible.builtin.import_role:
-        name: eventstore.cluster.scaling
-        tasks_from: main.yml
-      vars:
-        scaling_lost: "{{ lookup('eventstore.cluster.es_option', 'lost') | join(',') }}"
+      ansible.builtin.import_tasks: tasks/scale.yml

@@ -11,7 +11,7 @@
     check_playbook: start
 
 - name: Start the cluster
-  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
+  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_hosts(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   vars:
@@ -24,17 +24,22 @@
       vars:
         preflight_only_version: true
 
-    - name: Deploy the changes that playbook site has staged
+    - name: Look for changes that playbook site has staged
+      eventstore.cluster.es_step: {run: start.find_staged}
+      register: services_staged
+      run_once: true
+
+    - name: Deploy the staged changes
       ansible.builtin.include_role:
         name: eventstore.cluster.services
         tasks_from: staged.yml
-      when: ansible_play_hosts | map('extract', hostvars, 'preflight_look') | map(attribute='staged_files', default=[]) | select | length > 0
+      when: services_staged.is_found
 
     - name: Leave the other changes of the inventory pending
       ansible.builtin.import_role:
         name: eventstore.cluster.preflight
         tasks_from: follow
-      when: services_obstacle | default('none is staged') != ''
+      when: not services_staged.is_deployed
 
     - name: Start stopped services
       ansible.builtin.import_role:
@@ -53,11 +58,5 @@
       run_once: true
 
     - name: Wait until the cluster has quorum
-      ansible.builtin.import_role:
-        name: eventstore.cluster.quorum
-        tasks_from: end
-      vars:
-        quorum_done: started
-        quorum_outcome: "{{ ['The staged changes are NOT deployed, because ' ~ services_obstacle
-          ~ '. To deploy them: `ansible-playbook eventstore.cluster.site`']
-          if services_obstacle | default('') else [] }}"
+      eventstore.cluster.es_step: {run: start.conclude}
+      run_once: true

@@ -13,7 +13,7 @@
   gather_facts: false
   vars:
     preflight_playbook: stop
-    stop_last: "{{ (ansible_facts.es_gossip.master or {}).host | default('') }}"
+    services_state: stopped
   tasks:
     - name: Check that no other service runs this cluster's nodes
       ansible.builtin.import_role:
@@ -31,19 +31,11 @@
         tasks_from: lose
 
     - name: Stop the services of all hosts except the leader's
-      ansible.builtin.import_role: &stop
-        name: eventstore.cluster.services
-        tasks_from: service
-      vars: &stopped
-        services_state: stopped
-      when: inventory_hostname != stop_last
+      eventstore.cluster.es_step: {run: service.bring_by_role, leader: false}
 
     - name: Stop the services of the leader's host
-      ansible.builtin.import_role: *stop
-      vars: *stopped
-      when: inventory_hostname == stop_last
+      eventstore.cluster.es_step: {run: service.bring_by_role, leader: true}
 
     - name: Show the result
-      eventstore.cluster.es_report:
-        outcome: "{{ preflight_plan | eventstore.cluster.es_outcome('stopped', ansible_play_hosts_all, ansible_play_hosts, check=ansible_check_mode) }}"
+      eventstore.cluster.es_step: {run: report.outcome, done: stopped}
       run_once: true

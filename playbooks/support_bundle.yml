@@ -15,18 +15,11 @@
   gather_facts: false
   tasks:
     - name: Read the deployed node addresses
-      eventstore.cluster.es_servers:
-        nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
-      register: status_services
+      eventstore.cluster.es_step: {run: servers.inspect}
 
     - name: Collect diagnostics from each host
-      eventstore.cluster.es_collect:
-        path: "{{ support_directory | default(lookup('ansible.builtin.env', 'PWD')) }}"
-        user: "{{ eventstore_admin_user | default(omit) }}"
-        password: "{{ eventstore_admin_password | default(omit) }}"
-      register: support_done
+      eventstore.cluster.es_step: {run: support.collect}
 
     - name: Show the path of the file
-      eventstore.cluster.es_report:
-        outcome: ["Collected in {{ support_done.archive }}. Secrets are masked; read it before you give it away"]
+      eventstore.cluster.es_step: {run: support.show_bundle}
       run_once: true

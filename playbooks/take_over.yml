@@ -18,19 +18,11 @@
   any_errors_fatal: true
   tasks:
     - name: Check that take_over_back is not empty
-      eventstore.cluster.es_refuse:
-        msg: >-
-          take_over_back is empty. Nothing was changed. To take the nodes over, leave the variable out.
-        remedies:
-          - purpose: To return them to the package, type the name of the cluster
-            commands: [{again: true, variables: {take_over_back: "{{ preflight_plan.cluster_name }}"}}]
-      when: take_over_back is defined and take_over_back in ['', none]
+      eventstore.cluster.es_step: {run: take_over.check_direction}
       run_once: true
 
     - name: Read the options of the running servers
-      eventstore.cluster.es_servers:
-        ip: "{{ eventstore_int_ip | default(ansible_host | default(inventory_hostname)) }}"
-      register: take_over_found
+      eventstore.cluster.es_step: {run: take_over.find_servers}
 
     - name: Collect the state of each host
       ansible.builtin.import_role:
@@ -45,31 +37,14 @@
         await_election: true
       run_once: true
 
-    - name: Plan the order of the hosts
-      ansible.builtin.set_fact:
-        take_over_plan: "{{ preflight_plan | eventstore.cluster.es_take_over(ansible_play_hosts_all, hostvars, ansible_facts.es_gossip,
-          changes=take_over_changes | default(''), stop=stop_cluster | default(''), back=take_over_back | default('')) }}"
-      run_once: true
-
-    - name: Check that the cluster can be taken over
-      eventstore.cluster.es_refuse:
-        msg: "Nothing was changed:"
-        problems: "{{ take_over_plan.problems }}"
-      when: take_over_plan.problems | length > 0
-      run_once: true
-
-    - name: Show what happens to each node
-      eventstore.cluster.es_report:
-        outcome: "{{ take_over_plan.lines }}"
-      when: take_over_plan.lines | length > 0
+    - name: Check that the cluster can be taken over, and plan the order of the hosts
+      eventstore.cluster.es_step: {run: take_over.decide}
+      register: take_over_plan
       run_once: true
 
     - name: Check the subscriptions before the first stop
-      ansible.builtin.import_role:
-        name: eventstore.cluster.quorum
-        tasks_from: backlogs
-      vars:
-        quorum_stopping: "{{ take_over_plan.order }}"
+      eventstore.cluster.es_step: {run: turn.protect_backlogs}
+      run_once: true
 
     - name: Copy the software from the installed package
       ansible.builtin.import_role:
@@ -100,24 +75,15 @@
   strategy: ansible.builtin.linear
   serial: 1
   tasks:
-    - name: Take over this host
-      block:
-        - name: Switch the node to the other service
-          ansible.builtin.import_role:
-            name: eventstore.cluster.services
-            tasks_from: service.yml
-          vars:
-            services_state: "{{ 'stopped' if take_over_back is defined else 'started' }}"
-            services_replaces: "{{ take_over_plan.turns[inventory_hostname].replaces }}"
-            services_only: "{{ services_replaces | list }}"
-      rescue:
-        - name: Show the cluster, and stop the playbook
-          ansible.builtin.include_role:
-            name: eventstore.cluster.quorum
-            tasks_from: failed.yml
-          vars:
-            quorum_done: "{{ 'given back' if take_over_back is defined else 'taken over' }}"
-            quorum_reached: "{{ take_over_plan.order[: take_over_plan.order.index(inventory_hostname)] }}"
+    - name: Switch the nodes of this host to the other service
+      ansible.builtin.import_role:
+        name: eventstore.cluster.services
+        tasks_from: turn.yml
+      vars:
+        services_work: service.yml
+        services_state: "{{ 'stopped' if take_over_back is defined else 'started' }}"
+        services_replaces: "{{ take_over_plan.turns[inventory_hostname].replaces }}"
+        services_only: "{{ services_replaces | list }}"
 
 - name: Wait until the cluster is stable
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
@@ -125,17 +91,15 @@
   strategy: ansible.builtin.linear
   tasks:
     - name: Protect the services from automatic updates
-      eventstore.cluster.es_patch:
-        update: false
+      eventstore.cluster.es_step:
+        run: patch.protect
         services: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='service') }}"
       when:
         - take_over_back is undefined
         - preflight_plan.hosts[inventory_hostname].platform == 'linux'
 
     - name: Set up the exporter and the timers
-      eventstore.cluster.es_machine:
-        parts: [services]
-        cluster: "{{ preflight_plan.cluster }}"
+      eventstore.cluster.es_step: {run: deploy_services.set_up}
       when:
         - take_over_back is undefined
         - not ansible_check_mode # the package still runs the node

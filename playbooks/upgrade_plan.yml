@@ -18,18 +18,6 @@
         cluster: "{{ preflight_plan.cluster }}"
       run_once: true
 
-    - name: Plan the upgrade path
-      ansible.builtin.set_fact:
-        upgrade_plan: "{{ ansible_facts.es_gossip | eventstore.cluster.es_upgrade_plan(preflight_plan, upgrade_to | default('')) }}"
-      run_once: true
-
-    - name: Check that an upgrade path exists
-      eventstore.cluster.es_refuse:
-        problems: "{{ upgrade_plan.problems }}"
-      when: upgrade_plan.problems | length > 0
-      run_once: true
-
     - name: Show the upgrade path
-      eventstore.cluster.es_upgrade:
-        step: plan
+      eventstore.cluster.es_step: {run: upgrade_plan.explain}
       run_once: true

@@ -23,13 +23,11 @@
     live_program: es-live-check.txt
   tasks:
     - name: Require windows_live_check=yes
-      eventstore.cluster.es_refuse:
-        msg: >-
-          This check reserves {{ live_url }} and writes {{ live_file }} and {{ live_home }}1 and 2 for a moment.
-        remedies:
-          - purpose: To allow that
-            commands: [{again: true, variables: {windows_live_check: "yes"}}]
-      when: windows_live_check | default('') != 'yes'
+      eventstore.cluster.es_step:
+        run: live_check.require_consent
+        url: "{{ live_url }}"
+        file: "{{ live_file }}"
+        home: "{{ live_home }}"
 
     - name: Test each module, and undo its changes
       block:
@@ -110,6 +108,5 @@
                   loop: *twice
 
     - name: Show the result
-      eventstore.cluster.es_report:
-        outcome: ["{{ ansible_play_hosts | join(', ') }}: all tests passed, and all changes were undone"]
+      eventstore.cluster.es_step: {run: live_check.show}
       run_once: true

@@ -29,7 +29,7 @@ from scripts import real_server, vendor  # noqa: E402 -- needs the path
 from tests.doubles import corruption  # noqa: E402 -- needs the path
 from tests.doubles.hosts.company import DEPENDS, machine, serve_storage  # noqa: E402 -- needs the path
 from tests.integration.hosts.first_day import OFFERED  # noqa: E402 -- needs the path
-from tests.watcher import Writer, trusting  # noqa: E402 -- needs the path
+from tests.support.watcher import Writer, trusting  # noqa: E402 -- needs the path
 
 CHUNK_BYTES = 128 * 1024  # so that the log soon has complete chunks
 SMALL_CHUNKS = {"ChunkSize": CHUNK_BYTES, "MaxAppendSize": 100_000}

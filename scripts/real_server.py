@@ -37,7 +37,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common import s
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until  # noqa: E402 -- needs the path
 from scripts import package, vendor  # noqa: E402 -- needs the path
 from tests.doubles.packages import shape  # noqa: E402 -- needs the path
-from tests.watcher import Watcher, Writer, find_longest_pause, trusting  # noqa: E402 -- needs the path
+from tests.support.watcher import Watcher, Writer, find_longest_pause, trusting  # noqa: E402 -- needs the path
 
 HOSTS = ROOT / "tests/doubles/hosts"
 MACHINES = {f"n{last}": f"192.168.1.{last}" for last in (11, 12, 13)}

@@ -18,13 +18,11 @@ NOT_ANSIBLE = (
     "lab/",
     "scripts/",
     "tests/bench/",
-    "tests/crash/",
     "tests/doubles/",
+    "tests/faults/",
     "tests/integration/",
-    "tests/mutation/",
     "tests/plays/",
-    "tests/simulation/",
-    "tests/soak/",
+    "tests/rules/",
     "tests/unit/",
 )
 # Where ansible-core 2.16 to 2.22 look for pip's bootstrap script before they download it.
@@ -39,7 +37,7 @@ def main() -> int:
     for directory in (home / ".ansible/test/cache", temporary):
         directory.mkdir(parents=True, exist_ok=True)
     for name in BOOTSTRAPS:
-        shutil.copy(ROOT / "scripts" / "get_pip.py", home / ".ansible/test/cache" / name)
+        shutil.copy(ROOT / "scripts/install/get_pip.py", home / ".ansible/test/cache" / name)
     python = f"{sys.version_info.major}.{sys.version_info.minor}"
     command = ["ansible-test", "sanity", "--color", "no", "--python", python, *sys.argv[1:]]
     # pslint runs wherever pwsh is installed, and fails without two modules from the PowerShell Gallery.

@@ -25,8 +25,10 @@ IN_FILES = "--durations 10 --dist loadfile --no-loadscope-reorder"
 # One deployment and one roll.
 ROLL = "tests/plays/test_rolling.py::test_a_changed_option_is_rolled_out_under_appends_with_the_master_last"
 LIFE_CYCLE = "tests/plays/test_life_cycle.py"
+# What depends on Ansible's private names.
+INTERNALS = "tests/unit/plugin_utils/common/test_ansible_internals.py tests/plays/test_variable_precedence.py"
 # The unit tests of what only tests use.
-TOOLS = "tests/unit/lab tests/unit/doubles tests/unit/soak tests/unit/scripts tests/unit/test_venv.py"
+TOOLS = "tests/unit/lab tests/unit/doubles tests/unit/soak tests/unit/scripts"
 # The unit tests of the backup repository. Many start rclone, which costs a tenth of a second for each request.
 REPOSITORY = (
     "tests/unit/module_utils/recovery/repository tests/unit/module_utils/recovery/repair/test_stored_chunks.py "
@@ -66,13 +68,13 @@ CHECKS = {
     "yaml": "yamllint --strict .",
     "shell": "python scripts/shell.py",
     "licences": "reuse lint --lines",
-    "changelog": "python scripts/clean_tree.py antsibull-changelog lint",
+    "changelog": "antsibull-changelog lint",
     "types": "mypy",
-    "unit": f"{PYTEST} tests/unit {NOT_QUICK} -n 2 --dist worksteal --durations 5",
+    "unit": f"{PYTEST} tests/unit tests/rules {NOT_QUICK} -n 2 --dist worksteal --durations 5",
     "recovery": f"{PYTEST} {RECOVERY} {NOT_RECOVERY} --durations 5",
     "roll": f"{PYTEST} {ROLL}",
-    "simulation": f"{PYTEST} tests/simulation",
-    "crash": f"{PYTEST} tests/crash {KILLS}",
+    "simulation": f"{PYTEST} tests/faults/simulation",
+    "crash": f"{PYTEST} tests/faults/crash {KILLS}",
     "repository": f"{PYTEST} {REPOSITORY} --durations 5",
     "alerts": f"{PYTEST} {ALERTS}",
     "tools": f"{PYTEST} {TOOLS}",
@@ -80,20 +82,20 @@ CHECKS = {
     "docs": "python scripts/clean_tree.py antsibull-docs lint-collection-docs --plugin-docs .",
     "ansible-lint": "ansible-lint -q",
     "galaxy": "python scripts/galaxy.py",
-    "oldest-core": f".cache/cores/{OLDEST_CORE}/bin/{PYTEST} {LIFE_CYCLE}",
-    "newest-core": f".cache/cores/{NEWEST_CORE}/bin/{PYTEST} {LIFE_CYCLE}",
+    "oldest-core": f".cache/cores/{OLDEST_CORE}/bin/{PYTEST} {INTERNALS} {LIFE_CYCLE}",
+    "newest-core": f".cache/cores/{NEWEST_CORE}/bin/{PYTEST} {INTERNALS} {LIFE_CYCLE}",
     # Where machines cannot be made it says why and is skipped, or fails with LAB_HOSTS_REQUIRED, as tests with them do.
     "machines": "scripts/molecule --no-install --power-cuts systemd@debian-13",
     "windows": "scripts/molecule --no-install windows",
     "systemd-verdicts": "scripts/systemd_verdicts",
-    "everyday": "python -m tests.everyday --sample",
+    "everyday": "python -m tests.plays.everyday --sample",
     "integration": f"{PYTEST} tests/integration {IN_FILES} -n 4",
     "plays": f"{PYTEST} tests/plays {OTHER_PLAYS} {IN_FILES} -n 3",
 }
 # What a check installs first, with the network. The check itself runs in scripts/apart.
 PREPARATIONS = {
-    "oldest-core": f"scripts/core_venv {OLDEST_CORE}",
-    "newest-core": f"scripts/core_venv {NEWEST_CORE}",
+    "oldest-core": f"scripts/install/core_venv {OLDEST_CORE}",
+    "newest-core": f"scripts/install/core_venv {NEWEST_CORE}",
     "sanity": f"{CHECKS['sanity']} --prime-venvs",
 }
 # These build their machines' file system with the network, and then isolate themselves in tests/doubles/hosts/box.

@@ -18,7 +18,7 @@ from ansible.module_utils import basic
 from ansible.module_utils.common import warnings as ansible_warnings
 from hypothesis import HealthCheck, settings
 
-from tests.plugin_files import import_plugin
+from tests.support.plugin_files import import_plugin
 
 try:
     from ansible.module_utils import _internal
@@ -45,7 +45,7 @@ settings.register_profile(
 )
 settings.load_profile("patient")
 
-pytest.register_assert_rewrite("tests.lab_site")  # so that its failures show what differs
+pytest.register_assert_rewrite("tests.support.lab_site")  # so that its failures show what differs
 
 
 @pytest.hookimpl(trylast=True)

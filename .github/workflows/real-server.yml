@@ -22,7 +22,7 @@ jobs:
         with:
           persist-credentials: false
       - name: Fetch the packages; apt checks their signatures
-        run: sudo scripts/fetch_packages eventstoredb-ee=24.10 kurrentdb=${{ matrix.new }}
+        run: sudo scripts/install/fetch_packages eventstoredb-ee=24.10 kurrentdb=${{ matrix.new }}
       - id: venv
         run: scripts/venv dev
       - name: Compare the packages with what the collection expects
@@ -56,7 +56,7 @@ jobs:
       - run: sudo apt-get update -qq && sudo apt-get install -qq -y rclone
       - name: Fetch the package; apt checks its signature
         if: matrix.package
-        run: sudo scripts/fetch_packages ${{ matrix.package }}
+        run: sudo scripts/install/fetch_packages ${{ matrix.package }}
       - name: Take the build for arm64 from the vendor's container image
         if: matrix.image
         env:

@@ -1,49 +1,37 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 sections:
-  - title: Manual
+  - title: Getting started
     toctree:
-      - guide_safety
-      - guide_requirements
-      - guide_deploy
-      - guide_options
-      - guide_repository
-      - guide_migrate
-  - title: Tasks
+      - concepts
+      - install
+      - deploy
+      - inventory
+      - manager-nodes
+      - windows
+      - take-over
+  - title: Operation
     toctree:
-      - guide_production
-      - guide_inventories
-      - guide_take_over
-      - guide_certificates
-      - guide_licence
-      - guide_own_playbooks
-      - guide_handler
-      - guide_upgrade
-      - guide_scale
-      - guide_operations
-      - guide_monitoring
-      - guide_scavenge
-      - guide_backup
-      - guide_container
-      - guide_import
-      - guide_restore
-      - guide_undo
-      - guide_corruption
-      - guide_recovery
-      - guide_symptoms
-      - guide_second_site
-      - guide_windows
-      - guide_legacy
+      - daily-operation
+      - scale
+      - certificates
+      - definitions
+      - monitoring
+      - scavenge
+      - upgrade
+      - migrate
+      - own-playbooks
+  - title: Backup and recovery
+    toctree:
+      - backup
+      - restore
+      - failover
+      - troubleshooting
   - title: Reference
     toctree:
       - playbooks
+      - variables
       - problems
-      - details
-      - repository_reference
-      - migration_reference
       - metrics
-      - modules
-      - porting_guide
-      - testing
-      - benchmarks
-      - glossary
+      - storage
+      - limits

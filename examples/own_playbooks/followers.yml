@@ -13,6 +13,4 @@
     - name: Do the work
       ansible.builtin.debug:
         msg: "{{ inventory_hostname }} is a follower"
-      when:
-        - inventory_hostname in ansible_facts.es_gossip.members | selectattr('in_sync') | map(attribute='host')
-        - ansible_facts.es_gossip.master.host not in ['', inventory_hostname]
+      when: inventory_hostname in ansible_facts.es_gossip.followers

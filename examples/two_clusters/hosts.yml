@@ -1,12 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Production and staging in one inventory. "Staging and production" in docs/docsite/rst/guide_certificates.rst has the commands.
+# Production and staging in one inventory. README.md has the commands.
 eventstore:
   vars:
     ansible_become: true
     ansible_pipelining: true
     eventstore_version: 26.0.4
-    eventstore_discovery: seeds
     eventstore_archive: "{{ inventory_dir }}/files/kurrentdb_{{ eventstore_version }}_amd64.deb"
     eventstore_archive_checksum: sha256:0000000000000000000000000000000000000000000000000000000000000000 # replace with the output of sha256sum FILE
   children:

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Example 1 of the vendor's page "Setting up a Cluster with Manager Nodes": three Windows machines. The Windows guide explains it.
 #   ansible-playbook eventstore.cluster.render -i examples/vendor-page -e render_directory=/tmp/review
-#   ansible-playbook eventstore.cluster.site -i examples/vendor-page --ask-pass
+#   ansible-playbook eventstore.cluster.site -i examples/vendor-page --ask-pass -J
 ---
 eventstore:
   vars:
@@ -16,6 +16,7 @@ eventstore:
     eventstore_archive_checksum: sha256:0000000000000000000000000000000000000000000000000000000000000000
     eventstore_cluster_dns: cluster1.eventstore.local # an A record for each machine; or eventstore_discovery: seeds
     eventstore_firewall_clients: [192.168.1.0/24] # the clients and the controller
+    eventstore_admin_password: "{{ vault_admin_password }}" # Windows hosts keep no generated one
     eventstore_config_dir: c:\EventStore-Config
     eventstore_data_dir: d:\es-data # change these two on a server without a drive d:
     eventstore_manager_log_dir: d:\manager-log

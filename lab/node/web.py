@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common import s
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.server import Request, Response
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
+from lab.node.access import is_permitted
 from lab.node.appends import HANG_S, IN_TIME, Appends
 from lab.node.users import ADMINS, OPS, User, Users, UsersWeb, credentials, first_users
 from lab.node.version import VERSION
@@ -77,7 +78,7 @@ class Web:
             return Response(400, {"Content-Type": "text/html"}, b"<h1>Bad Request (Invalid host)</h1>")
         if credentials(request) and not self._asking(request):
             return UNAUTHORIZED  # on every path, also where none are needed
-        if self._hides_streams and request.path.startswith("/streams/") and not self._asking(request):
+        if request.path.startswith("/streams/") and not self._may_use_stream(request):
             return UNAUTHORIZED
         if request.path == "/projections/any" and VERSION == "3.4.0":  # later versions answer 404
             return await asyncio.sleep(10, Response(408))
@@ -155,6 +156,10 @@ class Web:
     def _asking(self, request: Request) -> User | None:
         given = credentials(request)
         return self._users.authenticate(*given) if given else None
+
+    def _may_use_stream(self, request: Request) -> bool:
+        user = self._asking(request)
+        return bool(user or not self._hides_streams) and is_permitted(self._node.streams, request, user)
 
     def _groups(self, request: Request) -> set[str]:
         """The groups of who asks that give rights over the node."""

@@ -9,5 +9,7 @@ eventstore:
 
 lab:
   vars:
+    eventstore_admin_password: "" # this scenario has the real defaults
+    eventstore_default_acl: {}
     lab_directory: "{{ lookup('ansible.builtin.env', 'MOLECULE_PROJECT_DIRECTORY') }}/.lab/molecule"
     lab_nameserver: 127.0.227.10:15353

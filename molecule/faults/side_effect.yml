@@ -10,13 +10,12 @@
     PYTHONPATH: "{{ lookup('ansible.builtin.env', 'LAB') | dirname }}"
   tasks:
     - name: Plan the cluster
-      ansible.builtin.include_role:
-        name: eventstore.cluster.preflight
-        tasks_from: known
+      ansible.builtin.set_fact:
+        preflight_plan: "{{ groups['eventstore'] | eventstore.cluster.es_plan(hostvars) }}"
 
     - name: Append events all the time
       ansible.builtin.shell: |
-        python3 -m tests.writer append {{ faults_log }} {{ faults_clients }} </dev/null >/dev/null 2>&1 &
+        python3 -m tests.support.writer append {{ faults_log }} {{ faults_clients }} </dev/null >/dev/null 2>&1 &
         echo $!
       changed_when: true
       register: faults_writer
@@ -34,7 +33,7 @@
       changed_when: true
 
     - name: Nothing that was acknowledged is lost, on any node
-      ansible.builtin.command: python3 -m tests.writer check {{ faults_log }} {{ faults_clients }}
+      ansible.builtin.command: python3 -m tests.support.writer check {{ faults_log }} {{ faults_clients }}
       changed_when: false
       register: faults_check
       until: faults_check is succeeded  # the last event reaches the followers a moment after it was acknowledged

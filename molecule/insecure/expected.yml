@@ -13,6 +13,7 @@ expected_files:
     NodeIp: {{ eventstore_int_ip }}
     NodePort: 2113
     Insecure: true
+    StreamExistenceFilterSize: 0
     DiscoverViaDns: false
     GossipSeed: {{ expected_seeds[inventory_hostname] }}
     ClusterSize: 3

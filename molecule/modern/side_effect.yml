@@ -42,7 +42,7 @@
 
     - name: Append events, and watch every node, all the time
       ansible.builtin.shell: |
-        python3 -m tests.watcher {{ modern_watched }} --append --ca {{ modern_authorities }} \
+        python3 -m tests.support.watcher {{ modern_watched }} --append --ca {{ modern_authorities }} \
           {{ modern_addresses | product([':2113']) | map('join') | join(' ') }} </dev/null >/dev/null 2>&1 &
         echo $!
       changed_when: true

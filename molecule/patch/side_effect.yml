@@ -34,9 +34,9 @@
 
     - name: Append events, and watch every node, all the time
       ansible.builtin.shell: |
-        python3 -m tests.writer append {{ patch_log }} {{ patch_nodes }} </dev/null >/dev/null 2>&1 &
+        python3 -m tests.support.writer append {{ patch_log }} {{ patch_nodes }} </dev/null >/dev/null 2>&1 &
         echo $!
-        python3 -m tests.watcher {{ patch_watched }} {{ patch_nodes }} </dev/null >/dev/null 2>&1 &
+        python3 -m tests.support.watcher {{ patch_watched }} {{ patch_nodes }} </dev/null >/dev/null 2>&1 &
         echo $!
       changed_when: true
       register: patch_background
@@ -120,7 +120,7 @@
       ansible.builtin.command: "{{ patch_play }} -e patch_reboot_timeout=10"
       changed_when: true
       register: patch_lost
-      failed_when: patch_lost.rc == 0 or (patch_lost.stderr ~ patch_lost.stdout) is not search('(?s)Timed out.*failed at the task .+reboot if needed')
+      failed_when: patch_lost.rc == 0 or (patch_lost.stderr ~ patch_lost.stdout) is not search('(?s)Timed out.*failed at the task .+reboot if that')
 
     - name: The others were not touched
       ansible.builtin.command: machine list
@@ -175,7 +175,7 @@
       failed_when: patch_seen.rc != 0 or (patch_seen.stdout | from_json).worst != 1
 
     - name: Nothing that was acknowledged is lost, on any node
-      ansible.builtin.command: python3 -m tests.writer check {{ patch_log }} {{ patch_nodes }}
+      ansible.builtin.command: python3 -m tests.support.writer check {{ patch_log }} {{ patch_nodes }}
       changed_when: false
       register: patch_written
       until: patch_written is succeeded  # the last event reaches the followers a moment after it was acknowledged

@@ -25,9 +25,8 @@
       changed_when: true
 
     - name: Plan the cluster
-      ansible.builtin.include_role:
-        name: eventstore.cluster.preflight
-        tasks_from: known
+      ansible.builtin.set_fact:
+        preflight_plan: "{{ groups['eventstore'] | eventstore.cluster.es_plan(hostvars) }}"
 
     - name: See who is leader
       eventstore.cluster.es_gossip_facts:
@@ -41,9 +40,9 @@
 
     - name: Append events, and watch every node, all the time
       ansible.builtin.shell: |
-        python3 -m tests.writer append {{ rolling_log }} {{ rolling_nodes }} </dev/null >/dev/null 2>&1 &
+        python3 -m tests.support.writer append {{ rolling_log }} {{ rolling_nodes }} </dev/null >/dev/null 2>&1 &
         echo $!
-        python3 -m tests.watcher {{ rolling_watched }} {{ rolling_nodes }} </dev/null >/dev/null 2>&1 &
+        python3 -m tests.support.watcher {{ rolling_watched }} {{ rolling_nodes }} </dev/null >/dev/null 2>&1 &
         echo $!
       changed_when: true
       register: rolling_background
@@ -166,7 +165,7 @@
       failed_when: rolling_seen.rc != 0 or (rolling_seen.stdout | from_json).worst != 1
 
     - name: Nothing that was acknowledged is lost, on any node
-      ansible.builtin.command: python3 -m tests.writer check {{ rolling_log }} {{ rolling_nodes }}
+      ansible.builtin.command: python3 -m tests.support.writer check {{ rolling_log }} {{ rolling_nodes }}
       changed_when: false
       register: rolling_check
       until: rolling_check is succeeded  # the last event reaches the followers a moment after it was acknowledged

@@ -16,7 +16,7 @@
   tasks:
     - name: Append events all the time
       ansible.builtin.shell: |
-        python3 -m tests.writer append {{ scale_log }} {{ scale_nodes }} </dev/null >/dev/null 2>&1 &
+        python3 -m tests.support.writer append {{ scale_log }} {{ scale_nodes }} </dev/null >/dev/null 2>&1 &
         echo $!
       changed_when: true
       register: scale_writer
@@ -64,7 +64,7 @@
       changed_when: true
 
     - name: Nothing that was acknowledged is lost, on any node
-      ansible.builtin.command: python3 -m tests.writer check {{ scale_log }} {{ scale_nodes }}
+      ansible.builtin.command: python3 -m tests.support.writer check {{ scale_log }} {{ scale_nodes }}
       changed_when: false
       register: scale_check
       until: scale_check is succeeded # the last event reaches the followers a moment after it was acknowledged

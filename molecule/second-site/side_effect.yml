@@ -6,7 +6,7 @@
   tasks:
     - name: Do and check each part
       ansible.builtin.command:
-        argv: ["{{ ansible_playbook_python }}", -m, tests.second_site, "{{ item }}"]
+        argv: ["{{ ansible_playbook_python }}", -m, tests.support.second_site, "{{ item }}"]
         chdir: "{{ lookup('ansible.builtin.env', 'MOLECULE_PROJECT_DIRECTORY') }}"
       changed_when: true
       register: sites_parts

@@ -45,7 +45,7 @@
 
     - name: Append events, and watch every node, all the time
       ansible.builtin.shell: |
-        python3 -m tests.watcher {{ owner_folder }}/watched.json --append --keep-alive \
+        python3 -m tests.support.watcher {{ owner_folder }}/watched.json --append --keep-alive \
           {{ '--ca ' ~ owner_folder ~ '/orders-certificates/ca' if owner_cluster.packaged_tls else '' }} \
           {{ owner_addresses | product([':2113']) | map('join') | join(' ') }} </dev/null >/dev/null 2>&1 &
         echo $!
@@ -66,6 +66,15 @@
     - name: Take over the cluster, from where a killed run may have left it
       ansible.builtin.command: "{{ owner_play }}/take_over.yml {{ '-e take_over_changes=orders' if owner_cluster.packaged_changes | default(false) else '' }}"
       changed_when: true
+
+    - name: Up to 5.x, the replication port is closed by the first site, and not by take_over
+      ansible.builtin.shell: |
+        set -e
+        test -z "$(machine exec n1 nft list tables)"
+        {{ owner_play }}/site.yml
+        machine exec n1 nft list table inet eventstore-es-orders
+      changed_when: true
+      when: owner_cluster.packaged_version is version('6', '<')
 
     - name: Nothing is left to be done
       ansible.builtin.command: "{{ owner_play }}/site.yml"

@@ -1,15 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# For playbook promote. promotion_aside: the machines whose old data are aside by now.
+# For playbook promote.
 - name: Count the events that only this host has
-  eventstore.cluster.es_promotion:
-    state: compared
-    kept: "{{ promotion.kept }}"
-    is_aside: "{{ inventory_hostname in promotion_aside }}"
-  when: inventory_hostname in promotion.returning + promotion.returned
-  register: promotion_compared
+  eventstore.cluster.es_step: {run: promote.count_own_events}
 
 - name: Report the number of events that were not replicated
-  eventstore.cluster.es_promotion:
-    state: told
+  eventstore.cluster.es_step: {run: promote.report_own_events}
   run_once: true

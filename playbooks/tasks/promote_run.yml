@@ -16,24 +16,10 @@
 
 - name: Stop the nodes that cannot change one at a time, and prepare them
   ansible.builtin.include_tasks: promote_prepare.yml
-  when: (promotion.stops + promotion.new) | length > 0
+  when: promotion.prepares
 
 - name: Check that an empty node has room for the log
-  eventstore.cluster.es_promotion:
-    state: measured
-    size: "{{ hostvars[promotion.current[0]].promotion_seen.log.size }}"
-  when:
-    - not promotion.is_full_stop # a refusal would prolong the outage
-    - inventory_hostname in promotion.returning or (inventory_hostname in promotion.current and not promotion_seen.log.end)
-
-- name: Leave out the lost hosts
-  ansible.builtin.set_fact:
-    promotion_plan: "{{ preflight_plan | combine({'lost': [], 'hosts': promotion_hosts, 'cluster': promotion.cluster,
-      'endpoints': promotion.cluster.endpoints}) }}"
-  vars:
-    promotion_hosts: "{{ preflight_plan.hosts | dict2items | selectattr('key', 'in', ansible_play_hosts) | items2dict }}"
-  run_once: true
-  no_log: true # the plan holds every option, secret ones too
+  eventstore.cluster.es_step: {run: promote.require_space}
 
 - name: Run each step
   ansible.builtin.include_tasks: promote_step.yml
@@ -44,15 +30,12 @@
 
 # Only now that there is a leader. The hold would keep repair out.
 - name: Release the corrupt nodes for their repair
-  eventstore.cluster.es_promotion:
-    state: released
+  eventstore.cluster.es_step: {run: promote.release}
   when: inventory_hostname in promotion.left_stopped
 
 # Also of the nodes that keep their role: their seeds are the voters.
 - name: Write the files for the new roles, and set up the exporter and the timers
-  eventstore.cluster.es_machine:
-    parts: [files, services]
-    cluster: "{{ promotion.cluster | combine({'hold': services_hold}) }}"
+  eventstore.cluster.es_step: {run: promote.redeploy}
   when: inventory_hostname not in promotion.left_stopped
   register: services_results
 
@@ -66,23 +49,10 @@
     - services_hooks.is_unfinished | default(false)
     - inventory_hostname not in promotion.left_stopped
 
-- name: Find DNS names that still point to the old site
-  eventstore.cluster.es_fence:
-    state: reported
-  register: promotion_fenced
+- name: Wait for the cluster, and show it with the DNS names that still point to the old site
+  eventstore.cluster.es_step: {run: promote.finish}
   run_once: true
-
-- name: Show the cluster
-  ansible.builtin.include_role:
-    name: eventstore.cluster.quorum
-    tasks_from: end.yml
-  vars:
-    preflight_plan: "{{ promotion_plan }}"
-    quorum_done: in its planned roles
-    quorum_outcome: "{{ promotion_fenced.lines + promotion.outcome }}"
 
 - name: Report the events that were not replicated
   ansible.builtin.include_tasks: promote_count.yml
-  vars:
-    promotion_aside: "{{ promotion.returning + promotion.returned }}"
-  when: (promotion.returning + promotion.returned) | length > 0
+  when: promotion.has_old_data

@@ -2,9 +2,7 @@
 ---
 # Removes what playbook site has installed beside a node that somebody else runs.
 - name: Check that the data are to stay
-  eventstore.cluster.es_refuse:
-    msg: Nothing was changed. eventstore_managed is false, so only the owner of the node removes its data. Leave out database_remove_data.
-  when: database_remove_data | default('', true) | string | length > 0
+  eventstore.cluster.es_step: {run: remove.check_unmanaged}
 
 - name: Check that the jobs are those of this node
   ansible.builtin.import_role:
@@ -35,6 +33,4 @@
   when: preflight_plan.hosts[inventory_hostname].software.archive is string
 
 - name: Show the result
-  eventstore.cluster.es_report:
-    outcome:
-      - "{{ preflight_plan.cluster_name }}: the jobs {{ 'would be' if ansible_check_mode else 'are' }} removed. The node, its data and its backups stay."
+  eventstore.cluster.es_step: {run: remove.show_unmanaged}

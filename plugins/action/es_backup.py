@@ -12,7 +12,9 @@ from ..module_utils.common.space import format_byte_size
 from ..module_utils.recovery.backup import mounts
 from ..modules.es_backup import ARGUMENTS
 from ..plugin_utils.common.action import Result, TaskFailure
+from ..plugin_utils.common.refusals import is_ours
 from ..plugin_utils.common.terminal import show
+from ..plugin_utils.deploy import new_secrets
 from ..plugin_utils.recovery import transfer
 from ..plugin_utils.service.stop_lock import ExclusiveAction
 
@@ -29,6 +31,8 @@ class ActionModule(ExclusiveAction):
     shows_progress = True
 
     def run_on_posix(self) -> Result:
+        if self.optional_plan and is_ours(self._task):
+            new_secrets.require_password_for_backups(self)
         if self._task.args.get("fetch"):  # only a local backup can be fetched
             self._task.args["local"] = True
         fetch = functools.partial(transfer.fetch, transfer.Machine(self), subject=self.subject)

@@ -26,7 +26,7 @@ class ActionModule(ControllerAction):
         trust = self.load_trust(params["tls"])
         there = nodes.find_living_nodes(params["endpoints"], trust)
         event = ""
-        is_left_alone = not params["required"] and (self.plan or {}).get("is_unmanaged")
+        is_left_alone = not params["required"] and self.optional_plan and self.optional_plan.get("is_unmanaged")
         if not (self._task.check_mode or is_left_alone):
             try:
                 event = canary.write_canary(there, Admin(trust, params["user"], params["password"] or ""))

@@ -11,7 +11,9 @@ from ..module_utils.common import secret
 from ..module_utils.common.errors import EventStoreError
 from ..module_utils.config.files import task
 from ..module_utils.config.files.wanted import list_file_params
-from ..plugin_utils.common.action import HostAction, Result, TaskFailure
+from ..module_utils.deploy.reports.new_host_diff import Subject
+from ..plugin_utils.common.action import Result, TaskFailure
+from ..plugin_utils.steps.named_tasks import DeployingAction
 
 if t.TYPE_CHECKING:
     from ..plugin_utils.common.windows_host import WindowsHost
@@ -20,13 +22,14 @@ if t.TYPE_CHECKING:
 _POSIX = {name: {"type": "raw"} for name in FILE_COMMON_ARGUMENTS}
 
 
-class ActionModule(HostAction):
+class ActionModule(DeployingAction):
     """Runs the module on a POSIX host, or on Windows does its work from here.
 
     ``task``: where ``ARGUMENTS``, ``RULES`` and ``run`` of the module are.
     """
 
     task: t.Any = task
+    changes = Subject.CONFIGURATION
 
     def on_windows(self, host: WindowsHost) -> Result:
         from ..plugin_utils.common.windows_host import refuse_options

@@ -12,6 +12,7 @@ from ..module_utils.common.errors import SEE_STATUS, Problem, ServiceError
 from ..module_utils.service.stopping import handover
 from ..plugin_utils.cluster import endpoint_hosts
 from ..plugin_utils.common.action import USER, Arguments, ControllerAction, Result
+from ..plugin_utils.common.admin_login import AdminLogin
 from ..plugin_utils.common.terminal import show
 from ..plugin_utils.service.switchover import WAIT_S, Operator
 
@@ -43,13 +44,12 @@ class ActionModule(ControllerAction):
             raise ServiceError.of(Problem("no-one-master", text, "", remedies=[SEE_STATUS]))
         wanted = nodes.select_nodes_on(cluster, params["machine"] or "")
         before = cluster.master.name
-        if cluster.master in wanted:
+        if cluster.master in wanted and not handover.list_stale_leaders(cluster):
             return {"changed": False, "before": before, "after": before, "restart": ""}
         if not cluster.is_modern:
             return self._plan_restart(cluster, wanted)
         post = nodes.make_command_sender(cluster, trust, params["user"], params["password"] or "")
-        operator = Operator(self.variables, self._templar)
-        operator.user, operator.password = params["user"], params["password"] or ""
+        operator = Operator(self.variables, self._templar, AdminLogin(params["user"], params["password"] or ""))
         protect = functools.partial(operator.protect_subscriptions, trust=trust, wait_s=params["wait"])
         warnings = protect(cluster)
         if not cluster.can_lose:
@@ -60,11 +60,11 @@ class ActionModule(ControllerAction):
         if self._task.check_mode:
             return {"changed": True, "before": before, "after": "", "restart": "", "warnings": warnings}
         to = [node.key for node in wanted] if params["machine"] else []
-        result = handover.hand_over(look, post, to, protect)
+        result = handover.hand_over(look, post, to, protect, needs_sole_leader=True)
         if result.resigned:
             show(result.describe())
         return {
-            "changed": result.after != before,
+            "changed": bool(result.resigned),
             "before": before,
             "after": result.after,
             "restart": "",

@@ -7,7 +7,6 @@ import typing as t
 
 from ..module_utils.common.quantities import read_size
 from ..module_utils.common.space import format_byte_size
-from ..module_utils.database.integrity.last_verification import CORRUPT
 from ..module_utils.recovery.jobs import settings, units
 from ..modules.es_scavenge import ARGUMENTS
 from ..plugin_utils.common.action import Result
@@ -35,17 +34,11 @@ class ActionModule(ExclusiveAction):
         return super().act()
 
     def run_on_posix(self) -> Result:
-        machine = (
-            (self.plan or {}).get("hosts", {}).get(self.target) if self._task.args.get("state") == "stopped" else None
-        )
+        plan = self.optional_plan
+        machine = plan.get("hosts", {}).get(self.target) if plan and self._task.args.get("state") == "stopped" else None
         if machine:
             self._task.args.setdefault("job", f"{settings.build_unit_prefix(machine)}-{units.SCAVENGE}")
-        result = super().run_on_posix()
-        # The playbook reports corrupt nodes at its end. With failed_when, Ansible would print other refusals twice.
-        if self.variables.get("__scavenge_skips_corrupt") and CORRUPT in result.get("codes", ()):
-            result["failed"] = False
-            result.pop("exception", None)
-        return result
+        return super().run_on_posix()
 
     def on_windows(self, host: WindowsHost) -> Result:
         from ..plugin_utils.windows import scavenge

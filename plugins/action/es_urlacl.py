@@ -8,13 +8,14 @@ import typing as t
 from ..module_utils.common.errors import HostError
 from ..module_utils.host.windows import script, urlacl
 from ..modules.es_urlacl import ARGUMENTS, RULES
-from ..plugin_utils.common.action import Arguments, HostAction, Result
+from ..plugin_utils.common.action import Arguments, Result
+from ..plugin_utils.steps.named_tasks import DeployingAction
 
 if t.TYPE_CHECKING:
     from ..plugin_utils.common.windows_host import WindowsHost
 
 
-class ActionModule(HostAction):
+class ActionModule(DeployingAction):
     """Brings the reservations to their state and verifies it; on POSIX the module says that there are none."""
 
     def on_windows(self, host: WindowsHost) -> Result:

@@ -6,14 +6,14 @@ from __future__ import annotations
 import typing as t
 
 from ..module_utils.common.errors import ProblemFacts, format_problem_lines
-from ..plugin_utils.common.refusals import read_full_message
+from ..plugin_utils.common.refusals import describe_failure
 
 DOCUMENTATION = r"""
 name: es_problems
 version_added: 1.0.0
 short_description: Internal - Format problems as text
 description:
-  - Formats the C(problems) of a plan, of M(eventstore.cluster.es_preflight) or of
+  - Formats the C(problems) of a plan, or of
     M(eventstore.cluster.es_gossip_facts), one line for each, with where it is and what to do.
   - Given C(ansible_failed_result), says what failed in the task or in each item of its loop.
 options:
@@ -36,10 +36,7 @@ _value:
 def es_problems(problems: t.Sequence[ProblemFacts] | t.Mapping[str, t.Any]) -> str:
     """Format problems as text, each once; or the messages of a failed task."""
     if isinstance(problems, t.Mapping):
-        # The task can be a user's: dnf returns strings as its results, and failed_when gives no message.
-        items = [each for each in problems.get("results") or () if isinstance(each, t.Mapping)]
-        failed = [each for each in items if each.get("failed")] or ([problems] if problems.get("failed") else [])
-        return "; ".join(read_full_message(str(each.get("msg") or "the task has failed")) for each in failed)
+        return describe_failure(problems)
     return "\n".join(format_problem_lines(problems))
 
 

@@ -105,6 +105,7 @@ cache_timeout: 60
 """
 
 import contextlib
+import copy
 import difflib
 import os
 import typing as t
@@ -114,7 +115,8 @@ from ansible.plugins.inventory import BaseInventoryPlugin, Cacheable, Constructa
 from ansible.vars.plugins import get_vars_from_inventory_sources
 
 from ..module_utils.cluster.gossip.machines import Machine, gather, group_by_machine
-from ..module_utils.cluster.gossip.types import GossipFacts
+from ..module_utils.cluster.gossip.report import name_hosts
+from ..module_utils.cluster.gossip.types import GossipFacts, ServerFacts
 from ..module_utils.common.errors import EventStoreError
 
 SUFFIXES = tuple(f"{stem}.{end}" for stem in ("gossip", "eventstore") for end in ("yml", "yaml"))
@@ -139,9 +141,12 @@ class InventoryModule(BaseInventoryPlugin, Constructable, Cacheable):
         self._warn_of_unknown_options(self._read_config_data(path), path)
         gossip = self._load_gossip(path, cache)
         group = inventory.add_group(self._sanitize_group_name(self.get_option("group")))
-        inventory.set_variable(group, "es_gossip", gossip)
         names = self._map_known_hosts()
-        for machine in group_by_machine(gossip):
+        named = copy.deepcopy(gossip)  # the cache keeps the addresses
+        servers: list[ServerFacts] = [*gossip["members"], *gossip["managers"]]
+        name_hosts(named, {server["name"]: names[server["host"]] for server in servers if server["host"] in names})
+        inventory.set_variable(group, "es_gossip", named)
+        for machine in group_by_machine(named):
             self._add(machine, group, names.get(machine.host))
 
     def _warn_of_unknown_options(self, given: t.Iterable[str], path: str) -> None:

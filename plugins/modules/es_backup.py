@@ -46,7 +46,7 @@ options:
     type: str
   event:
     description: The C(event) that M(eventstore.cluster.es_canary) wrote just before.
-      M(eventstore.cluster.es_backup_proof) verifies that the backup has it.
+      The playbook C(backup_verify) verifies that the backup has it.
     type: str
     default: ""
   current:
@@ -143,6 +143,11 @@ removed:
   type: list
   elements: str
 """
+
+from ..module_utils.host.payload import compile_once
+
+if __name__ == "__main__":  # on a host, before the other imports
+    compile_once()
 
 import typing as t
 

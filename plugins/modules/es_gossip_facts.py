@@ -9,18 +9,17 @@ module: es_gossip_facts
 short_description: Query all servers of a cluster and report whether it has quorum
 version_added: 1.0.0
 description:
-  - Queries the gossip of all given managers and nodes in parallel, with a shared timeout, and returns the state of the
-    cluster as the fact C(es_gossip).
-  - The answers are cross-checked. The cluster has quorum if exactly one node reports itself as leader, and enough nodes
-    that this leader knows report themselves as in sync with it. The result is therefore correct even if a dead leader
-    is still listed, a frozen leader looks alive to others, a seed was never reached, or a node runs as a separate
-    cluster.
-  - Runs on the controller by default, without a connection to the host of the task. That takes a few milliseconds and
-    works for Windows hosts too. If the controller cannot reach the servers, a Linux host of the cluster relays the
-    queries; see the variable C(eventstore_query_from).
-  - Without O(endpoints) and O(cluster), the module finds the endpoints, the cluster size and the CAs from the database
-    node on the host of the task, and sends the queries from there, with that node's certificate. This needs root
-    and a Linux host with exactly one node. If the node is stopped, its seeds are asked.
+  - Returns the state of a cluster as the fact C(es_gossip), with its leader, followers, quorum and problems.
+  - The task needs no option on a Linux host with exactly one node, if it runs as root. The module then finds the
+    endpoints, the cluster size and the CAs from that node, and sends the queries from there, with the node's
+    certificate. If the node is stopped, its seeds are asked.
+  - With O(endpoints) or O(cluster), the module runs on the controller by default, without a connection to the host of
+    the task, so it works for Windows hosts too. If the controller cannot reach the servers, a Linux host of the cluster
+    relays the queries; see the variable C(eventstore_query_from).
+  - All servers are queried in parallel, and their answers are cross-checked. The cluster has quorum if exactly one node
+    reports itself as leader, and enough nodes that this leader knows report themselves as in sync with it. The result
+    is therefore correct even if a dead leader is still listed, a frozen leader looks alive to others, a seed was never
+    reached, or a node runs as a separate cluster.
   - Works with 3.x to 26.2, over plain HTTP or with O(tls).
 options:
   endpoints:
@@ -37,7 +36,8 @@ options:
         it with C(inventory_hostname). By default it is the one host that has the address, according to the inventory,
         gathered facts or DNS. If there is none or several, C(host) stays empty and the module warns.
       - C(address) is the HTTP address, the external one if a node has two. A name with several IP addresses stands for
-        all of them, unless the entry has C(name), C(host) or C(internal).
+        all of them, unless the entry has C(name), C(host) or C(internal). If the controller cannot resolve a name, a
+        Linux host of the cluster does.
       - C(kind) is C(database) or C(manager). By default it is detected from the response.
       - C(internal) is the address that identifies a server in gossip, up to 5.x the internal HTTP address and later the
         advertised one. Set it if it might not appear in any response, for example for a node that may be down.
@@ -106,11 +106,6 @@ options:
     type: bool
     default: false
     version_added: 2.1.0
-  await_logs:
-    description: Internal. With V(false), O(until=none) does not wait to see whether the logs keep up.
-    type: bool
-    default: true
-    version_added: 2.12.0
   wait_timeout:
     description: Seconds to wait for O(until). After a change, nodes can disagree for up to 15 seconds.
     type: float
@@ -175,9 +170,7 @@ EXAMPLES = r"""
 - name: Run a task on the followers only
   ansible.builtin.debug:
     msg: "{{ inventory_hostname }} is a follower"
-  when:
-    - inventory_hostname in ansible_facts.es_gossip.members | selectattr('in_sync') | map(attribute='host')
-    - ansible_facts.es_gossip.master.host not in ['', inventory_hostname]
+  when: inventory_hostname in ansible_facts.es_gossip.followers
 
 # The condition is true on all hosts of a play at the same time: examples/conditional.yml chooses one host.
 - name: Fail if the cluster cannot lose a node
@@ -258,7 +251,7 @@ ansible_facts:
         healthy:
           description: Whether the cluster has quorum, all answers agree, and RV(ansible_facts.es_gossip.problems)
             contains only warnings (C(clock-skew), C(versions-differ), C(old-member), C(unreached-seed),
-            C(replica-lagging), C(certificate-ends-soon), C(default-password)). M(eventstore.cluster.es_health) also
+            C(replica-lagging), C(certificate-ends-soon), C(default-password)). The playbook C(status) also
             checks disks and projections.
           type: bool
         agreed:
@@ -273,8 +266,22 @@ ansible_facts:
         quorum_size:
           description: The number of nodes that must be in sync, including the leader.
           type: int
+        leader:
+          description: The name of the leader's host in the inventory. It is empty if there is no leader, or if its host
+            is unknown; see O(endpoints).
+          type: str
+          sample: node1
+          version_added: 3.0.0
+        followers:
+          description: The names of the other hosts that have a follower in sync. Read-only replicas are no followers.
+            The list is empty if RV(ansible_facts.es_gossip.leader) is.
+          type: list
+          elements: str
+          sample: [node2, node3]
+          version_added: 3.0.0
         master:
-          description: The leader, or null.
+          description: The leader's node, or null. Up to 5.x, C(address) is the external address, as that of the other
+            servers is, even if the internal one was queried.
           type: dict
           sample: {name: node1/database, host: node1, address: "192.168.1.11:2113", internal: "192.168.1.11:2112"}
         members:
@@ -282,10 +289,10 @@ ansible_facts:
             - All nodes, in the order of O(endpoints), then nodes that are only in gossip.
             - C(asked) says whether the node is one of O(endpoints), C(answers) whether it answers, and C(is_alive)
               whether any server lists it as alive. C(lag_bytes) is null if it is unknown, and C(free_bytes) until
-              M(eventstore.cluster.es_health) has read it.
+              the role C(quorum) or a playbook has read it.
             - C(in_sync) is true for the leader and its followers, unless a node's log does not keep up (C(lagging),
               C(leader-stuck)), or the node is too old to replicate from the leader.
-            - From 2.3.0 on, C(is_replica) says whether it is a read-only replica, and is null if no gossip lists the
+            - C(is_replica) says whether it is a read-only replica, and is null if no gossip lists the
               node. C(lag_s) is a replica's lag in seconds, measured like C(loss_s) in
               RV(ansible_facts.es_gossip.standby).
           type: list
@@ -373,6 +380,11 @@ ansible_facts:
               where: ""
 """
 
+from ..module_utils.host.payload import compile_once
+
+if __name__ == "__main__":  # on a host, before the other imports
+    compile_once()
+
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils.cluster.gossip import query
@@ -383,7 +395,8 @@ from ..module_utils.common.errors import EventStoreError
 def main() -> None:
     module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True, **query.RULES)
     try:
-        module.exit_json(changed=False, ansible_facts={"es_gossip": gather(query.expand_cluster_option(module.params))})
+        gossip = gather({**query.expand_cluster_option(module.params), "for_clients": True})
+        module.exit_json(changed=False, ansible_facts={"es_gossip": gossip})
     except ConditionNotMet as error:
         result = build_not_met_result(error, module.params["fail"])
         if result.pop("failed", False):

@@ -12,6 +12,8 @@ version_added: 2.0.0
 description:
   - From 20.6 on, the leader resigns. The module then checks that another node has won the election and that all nodes
     are back in sync.
+  - It succeeds only when the gossip lists one leader, because some clients cannot connect otherwise. Beside a read-only
+    replica, a former leader whose disk hangs stays listed, and the module then makes one more election.
   - Up to 5.x a leader cannot resign. The module then changes nothing, checks that the requested node would win the
     election, and returns the host to restart. The playbook C(eventstore.cluster.move_leader) restarts it.
   - Not needed before a restart, because the playbooks do the same before they stop a leader.

@@ -12,12 +12,16 @@ version_added: 2.0.0
 description:
   - Creates, changes and removes database users. Connects to the leader over HTTP from the controller, and changes only
     what differs. After a change, waits until every reachable node has applied it.
-  - Nodes of 20.10.5, 20.10.6 and 21.10.1 can keep a user's old password and rights until they restart. There, the task
-    stores all changes, and then warns. It fails if a node refuses a new password.
+  - Nodes before 4.1, and of 20.10.5, 20.10.6 and 21.10.1, can keep a user's old password and rights until they restart.
+    There, the task stores all changes, and fails if a node has not applied them. To find that out, it creates and
+    removes a temporary user.
+  - If the collection has created the cluster before 23.6 and has given its streams to the group C(clients), each listed
+    user except an administrator is also put in that group, for as long as the default ACL names it.
   - Works with 3.x to 26.2. Nodes from 20.6 on that run with C(Insecure) have no users.
   - If O(user) still has the default password, V(changeit), replaces it with O(password) first.
-  - Passwords are never returned or logged. Up to 5.x they are sent over plain HTTP, because these nodes have no TLS for
-    HTTP.
+  - Passwords are never returned or logged. Nodes up to 5.x have no TLS for HTTP, so a Linux host of the cluster sends
+    them, and gets them through Ansible's connection. If the inventory has no such host, the controller sends them
+    unencrypted, and warns.
 options:
   user:
     description: The user to log in as. It must be in the group C($admins).
@@ -60,11 +64,4 @@ default_passwords:
   returned: success
   type: list
   elements: str
-restart_required:
-  description: Users whose old password or rights may stay in force until the nodes restart. Always empty, except on
-    20.10.5, 20.10.6 and 21.10.1.
-  returned: success
-  type: list
-  elements: str
-  version_added: 2.12.0
 """

@@ -34,7 +34,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common import s
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until  # noqa: E402 -- needs the path
 from scripts.windows import chocolatey, judge  # noqa: E402 -- needs the path
 from scripts.windows.judge import Failure, Node, expect  # noqa: E402 -- needs the path
-from tests.watcher import Watcher, Writer  # noqa: E402 -- needs the path
+from tests.support.watcher import Watcher, Writer  # noqa: E402 -- needs the path
 
 CLUSTER = "ci"
 NODES = (Node("node1", "127.0.0.11"), Node("node2", "127.0.0.12"), Node("node3", "127.0.0.13", has_defaults=True))

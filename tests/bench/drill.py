@@ -20,11 +20,12 @@ from unittest import mock
 import psutil
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path[:1] = [str(ROOT), str(ROOT / "collections")]  # not this folder, whose site.py would hide Python's
+sys.path[:1] = [str(ROOT), str(ROOT / "collections")]
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import trial_start
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import drill, drill_node, export
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import layout, upload
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import LogQuery
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_task
 from tests.bench.repository import MIB, VERSION, begin_repository, open_empty_hosts, sum_chunks
 from tests.doubles import logs, s3_server
@@ -36,15 +37,17 @@ CHUNK_BYTES, RATIO, ESTIMATE, RUNS = 102 * MIB, 1.2, 0.3, 3
 
 def export_latest(folder: Path) -> Path:
     """Export the latest log of the repository whose settings are in a folder."""
-    given = {"repository": f"{folder}/repository.json", "cluster": "orders", "backup": "latest", "until": None}
-    places = {"dest": f"{folder}/export", "path": f"{folder}/none", "location": "", "owner": "", "data": []}
-    export.run({**given, **places}, check=False)
+    query, access = (
+        LogQuery("orders", f"{folder}/none", backup="latest"),
+        stored_task.Access("orders", f"{folder}/repository.json"),
+    )
+    export.run(query, access, f"{folder}/export", check=False)
     return folder / "export"
 
 
 def run_drill(folder: Path) -> tuple[drill.Outcome, int]:
     """Return the outcome of a drill, and the bytes that have passed the loopback interface meanwhile."""
-    given = {"repository": f"{folder}/repository.json", "cluster": "orders"}
+    given = stored_task.Access("orders", f"{folder}/repository.json")
     os.sync()
     before = psutil.net_io_counters(pernic=True)["lo"].bytes_recv
     began, repository = time.monotonic(), stored_task.open_repository(given)

@@ -35,8 +35,10 @@ def measure(hosts: Transfers, count: int, digits: int) -> int:
         values = digits, chance.getrandbits(4 * digits), b"text " * ((380 - digits) // 5)
         writer.write(b"order-1", number, b'{"id": "%0*x", "note": "%b"}' % values)
     db, program, file = writer.close(), Path("/run/es-manager.pyz"), network.HOME / "events.jsonl"
+    plan = {"cluster_name": "orders", "hosts": {"es1": {"nodes": [{"options": {"Db": DATA}}]}}}
     task = {
-        "eventstore.cluster.es_inspect": {"cluster": "orders", "data": [DATA], "stream": "order-1", "export": str(file)}
+        "eventstore.cluster.es_step": {"run": "inspect.read"},
+        "vars": {"preflight_plan": plan, "stream": "order-1", "export": str(file)},
     }
     clock = {"ansible.builtin.debug": {"msg": "clock {{ now().timestamp() }}"}}
     play = {

@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import peers, permission
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
-from tests.lab_site import Site, has_full_cluster, wait_for
+from tests.support.lab_site import Site, has_full_cluster, wait_for
 
 NET = "127.0.93"
 ROUNDS = 50

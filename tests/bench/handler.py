@@ -19,8 +19,8 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT), str(ROOT / "collections")]
 
-from tests import releases
 from tests.integration.hosts.existing_cluster import Cluster
+from tests.support import releases
 
 VERSION, ROUNDS, BAR = "26.0.3", 3, 1.25
 RENEWED_BAR = 1.1

@@ -14,6 +14,8 @@ import sys
 import tempfile
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import restorable
+
 ROOT = Path(__file__).resolve().parents[2]
 sys.path[:1] = [str(ROOT), str(ROOT / "collections")]
 
@@ -67,11 +69,12 @@ def main() -> int:
             "backup": "",
             "until": until,
         }
-        start = f"import {cut_task.__name__} as task; params = {params!r}; assert "
+        start = f"import {cut_task.__name__} as task, {restorable.__name__} as logs\n"
+        start += f"query = task.LogQuery(**{params!r}); assert "
         results = {
             "du": measure("du", "-s", folder),
-            "backups": measure(sys.executable, "-c", f"{start} task.find_spans(params)['spans']"),
-            "preview": measure(sys.executable, "-c", f"{start} task.survey(params)['survey']['offers']"),
+            "backups": measure(sys.executable, "-c", f"{start} logs.find_spans(query)"),
+            "preview": measure(sys.executable, "-c", f"{start} task.survey(query)['survey']['offers']"),
         }
     for name, (seconds, mib) in results.items():
         print(f"{name}: {seconds:.1f} s ({seconds / results['du'][0]:.1f} x du), {mib:.0f} MiB")

@@ -12,7 +12,7 @@ import statistics
 import sys
 
 ROOT = pathlib.Path(__file__).parents[2]
-sys.path[:1] = [str(ROOT), str(ROOT / "collections")]  # not this folder, whose site.py would hide Python's
+sys.path[:1] = [str(ROOT), str(ROOT / "collections")]
 
 from tests.doubles.hosts.company import ADDRESSES, DOMAIN, Company, in_a_box
 

@@ -17,10 +17,10 @@ import uuid
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path[:1] = [str(ROOT), str(ROOT / "collections")]  # not this folder, whose site.py would hide Python's
+sys.path[:1] = [str(ROOT), str(ROOT / "collections")]
 
 from tests.doubles.corruption import read_position
-from tests.lab_site import HOSTS, Site, as_needed, wait_for
+from tests.support.lab_site import HOSTS, Site, as_needed, wait_for
 
 RATIO, CHUNK_BYTES, EVENT_BYTES, EVENTS = 1.1, 65536, 4000, 400
 

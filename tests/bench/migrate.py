@@ -26,8 +26,8 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT), str(ROOT / "collections")]
 
 from tests.doubles.hosts.company import DEPENDS, in_a_box, machine, on, run
-from tests.lab_site import wait_for
-from tests.watcher import Writer, locate_longest_pause
+from tests.support.lab_site import OPEN, wait_for
+from tests.support.watcher import Writer, locate_longest_pause
 
 OLD = {f"old{number}": f"192.168.1.2{number}" for number in (1, 2, 3)}
 NEW = {f"new{number}": f"192.168.1.1{number}" for number in (1, 2, 3)}
@@ -119,6 +119,7 @@ def deploy() -> None:
             "eventstore_cluster_name": group,
             "eventstore_version": VERSIONS[group],
             "eventstore_discovery": "seeds",
+            **OPEN,
             "eventstore_archive": str(archive),
             "eventstore_archive_checksum": f"sha256:{hashlib.sha256(archive.read_bytes()).hexdigest()}",
             "eventstore_database_options": {"GossipTimeoutMs": 10000, "IntTcpHeartbeatTimeout": 10000},

@@ -20,6 +20,7 @@ sys.path[:0] = [str(ROOT), str(ROOT / "collections")]
 from lab.node.log import FileLog
 from lab.node.raft import Entry, Kind
 from tests.doubles.hosts.company import ADDRESSES, DOMAIN, SUDO_PASSWORD, Company, in_a_box, on
+from tests.support.lab_site import OPEN
 
 MIB = 2**20
 CHUNK_BYTES, CHUNKS, EVENT_BYTES = 256 * MIB, 8, MIB // 2
@@ -36,6 +37,7 @@ def deploy(company: Company) -> None:
         "ansible_become": True,
         "ansible_become_password": SUDO_PASSWORD,
         "eventstore_version": VERSION,
+        **OPEN,
         "eventstore_archive": str(package),
         "eventstore_archive_checksum": checksum,
         "eventstore_cluster_name": "orders",

@@ -29,7 +29,7 @@ import psutil
 import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path[:1] = [str(ROOT), str(ROOT / "collections")]  # not this folder, whose site.py would hide Python's
+sys.path[:1] = [str(ROOT), str(ROOT / "collections")]
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
@@ -308,16 +308,16 @@ def measure_listing(server: s3_server.Server, folder: Path) -> bool:
     prologue = (
         f"from {_PACKAGE}.repository import expiry, node_upload\n"
         f"from {_PACKAGE}.restore.stored import stored_task as task\n"
-        f"given = dict(repository='{folder}/repository.json', cluster='orders', target='orders')\n"
-        "def connect(): return node_upload.open_stored(given['repository'], 'orders')\n"
+        f"given = task.Access('orders', '{folder}/repository.json', 'orders')\n"
+        "def connect(): return node_upload.open_stored(given.settings_file, 'orders')\n"
     )
     operations = {
         "first upload": f"from {_PACKAGE}.jobs import continuous as job\n"
         "role = job.Role(True, job.Term('', ''), None)\n"
         f"service = job.Uploader(job.Path('{folder}/db'), lambda: role, connect, print)\n"
         "outcome = service.run_round(); service.close(); assert not outcome.code, outcome",
-        "backups": "stored = task.check_stored(given)['stored']; assert stored['spans'] and not stored['lost']",
-        "planning": "stored = task.list_stored(given)['stored']; assert not stored['doubt']\n"
+        "backups": "stored = task.check_stored(given); assert stored['spans'] and not stored['lost']",
+        "planning": "stored = task.list_stored(given); assert not stored['doubt']\n"
         "found = task.describe_stored(given, stored['latest']); assert 'not-uploaded' in str(found)",
         "expiry": f"done = expiry.expire(connect(), {BACKUPS - 2}); assert done.backups, done",
     }

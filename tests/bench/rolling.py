@@ -15,8 +15,8 @@ import tempfile
 ROOT = pathlib.Path(__file__).parents[2]
 sys.path[:0] = [str(ROOT), str(ROOT / "collections")]
 
-from tests.lab_site import Site
-from tests.watcher import Watcher, Writer
+from tests.support.lab_site import Site
+from tests.support.watcher import Watcher, Writer
 
 NET = "127.0.97"
 ELECTION_S = 5.5  # the longest that was measured on 3.4.0

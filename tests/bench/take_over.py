@@ -19,8 +19,8 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT), str(ROOT / "collections")]
 
-from tests.lab_site import wait_for
-from tests.watcher import Watcher, Writer
+from tests.support.lab_site import wait_for
+from tests.support.watcher import Watcher, Writer
 
 BOX, MACHINE = ROOT / "tests/doubles/hosts/box", ROOT / "tests/doubles/hosts/machine"
 SCENARIO = "take-over-insecure"

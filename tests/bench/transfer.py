@@ -24,7 +24,7 @@ from pathlib import Path
 import psutil
 
 ROOT = Path(__file__).parents[2]
-sys.path[:1] = [str(ROOT), str(ROOT / "collections")]  # not this folder, whose site.py would hide Python's
+sys.path[:1] = [str(ROOT), str(ROOT / "collections")]
 
 from tests.doubles.hosts import company as network
 from tests.doubles.hosts.company import DOMAIN, HOME, on

@@ -19,12 +19,13 @@ sys.path[:0] = [str(ROOT), str(ROOT / "collections")]
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import Note
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.admin_login import AdminLogin
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy.upgrade_checks import Upgrade
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy.upgrade_nodes import Nodes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import Operator
 from lab.node.modern.projections import FAULTS
 from tests.integration.lab.modern_nodes import ModernNodes, build
-from tests.watcher import Writer
+from tests.support.watcher import Writer
 
 OLD, NEW = "24.10.14", "26.0.4"
 IPS = [f"127.0.196.{number}" for number in (1, 2, 3)]
@@ -59,7 +60,7 @@ def main(folder: Path, rounds: int) -> bool:
         lab.program = build(NEW, folder / NEW)
         lab.start(2, 3)
         lab.wait_healthy()
-        nodes = Nodes(PLAN["cluster"], None, Operator({}, None), 15)
+        nodes = Nodes(PLAN["cluster"], None, Operator({}, None, AdminLogin()), 15)
         Upgrade(PLAN, nodes, Note(OLD, NEW)).review(has_begun=False)  # waits until the leader answers
         for name in NAMES:
             lab.ask(lab.leader(), f"/projections/continuous?name={name}", "POST", body=b"fromAll()")

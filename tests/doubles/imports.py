@@ -8,15 +8,14 @@ import shutil
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import Store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.importing import imported_backup
 
 COPIES = Path(__file__).parents[1] / "unit" / "fixtures" / "copies"
 
 
-def import_copy(source: Path, backups: Path, *, check: bool = False, data: str = "") -> dict[str, t.Any]:
+def import_copy(source: Path, backups: Path, *, check: bool = False, data: str = "") -> imported_backup.Imported:
     """Import into the store ``backups/orders``."""
-    request = imported_backup.Request(source, Store(str(backups), "orders"), "orders", "26.1.0", data)
+    request = imported_backup.Request(source, str(backups), "orders", "26.1.0", data)
     return imported_backup.run(request, check=check)
 
 

@@ -10,8 +10,8 @@ import types
 import typing as t
 from pathlib import Path
 
-from tests.simulation.cluster import Cluster
-from tests.simulation.node import Node, Release
+from tests.faults.simulation.cluster import Cluster
+from tests.faults.simulation.node import Node, Release
 
 YEAR_2023 = 1_700_000_000
 

@@ -67,14 +67,17 @@ class Bucket:
     def list_files(self) -> list[Path]:
         return sorted(path for path in self.root.rglob("*") if path.is_file())
 
-    def ask(self, step: str, **given: object) -> t.Any:
-        """Return the main value in the result of a step of es_cut."""
-        params = {"repository": self.settings, "cluster": "orders", "target": "orders", **given}
-        if step == "describe_stored":
-            return call_here(stored_task.describe_stored, params, given["backup"])
-        if step == "find_stored_point":
-            return call_here(stored_task.find_stored_point, params, **given).at._asdict()
-        return list(getattr(stored_task, step)(params).values())[1]
+    def ask(self, function: str, **given: t.Any) -> t.Any:
+        """Call a function of ``stored_task`` as the controller does. A record is returned as a dictionary."""
+        access = stored_task.Access("orders", self.settings, "orders")
+        if function == "describe_stored":
+            return call_here(stored_task.describe_stored, access, given["backup"])
+        if function == "find_stored_point":
+            return call_here(stored_task.find_stored_point, access, **given).at._asdict()
+        if function == "check_protection":
+            found = call_here(stored_task.check_protection, access, **given)
+            return {**found._asdict(), "problem": found.problem and found.problem.facts()}
+        return call_here(getattr(stored_task, function), access._replace(**given))
 
     def restore(self, name: str) -> list[str]:
         """Download a log, and return the stream of each of its events."""
@@ -156,7 +159,7 @@ class Site:
 
     def check(self) -> t.Any:
         """Return what playbook status learns from the repository."""
-        return self.bucket.ask("check_protection", data=[str(self.db)])
+        return self.bucket.ask("check_protection", data=str(self.db))
 
 
 def list_names(problem: t.Any) -> list[str]:

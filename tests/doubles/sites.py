@@ -25,7 +25,7 @@ def plan_sites(voters: t.Container[str], **variables: object) -> t.Any:
 
 
 def look_at(plan: t.Any, hosts: t.Iterable[str], fence: t.Any = None, common_name: str = "eventstoredb-node") -> t.Any:
-    """Return the results of es_preflight for machines on which this plan is deployed, with a fence or without."""
+    """Return the results of preflight for machines on which this plan is deployed, with a fence or without."""
     looks = {}
     for host in hosts:
         (node,) = apply_to_machine(plan["hosts"][host], fence)["nodes"]

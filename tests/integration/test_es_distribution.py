@@ -150,6 +150,7 @@ def test_check_run_check_run(play: Play, tmp_path: Path, home: Path) -> None:
     checked = play(tmp_path, "--check", **options)
     assert checked.result["changed"]
     assert checked.result["diff"] == {
+        **dict.fromkeys(("before_header", "after_header"), "installed software"),
         "before": {"versions": [], "programs": [], "directories": []},
         "after": after,
     }

@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""es_preflight on this machine, with addresses 127.0.71.x."""
+"""The checks of preflight on this machine, with addresses 127.0.71.x."""
 
 from __future__ import annotations
 
 import contextlib
-import copy
 import errno
 import os
 import pwd
@@ -25,8 +24,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import execution, peers, preflight
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from tests.doubles.database import Database
+from tests.doubles.steps import make_task
 
 ABSENT = "192.0.2.1"  # TEST-NET-1, on no machine
 
@@ -56,6 +57,7 @@ def machine(tmp_path, monkeypatch):
         ports = dict(zip(names, free_ports("127.0.71.1", len(names))))
         group = {
             **ports,
+            "eventstore_cluster_dns": "cluster1.eventstore.local",
             "eventstore_root": f"{tmp_path}/software",
             "eventstore_config_dir": f"{tmp_path}/config",
             "eventstore_data_dir": f"{tmp_path}/data",
@@ -66,22 +68,23 @@ def machine(tmp_path, monkeypatch):
             "eventstore_archive_checksum": "sha256:" + "0" * 64,
             **variables,
         }
-        made = plan({f"node{n}": {"eventstore_int_ip": f"127.0.71.{n}", **group} for n in (1, 2, 3)})
+        made = plan(
+            {
+                f"node{n}": {"eventstore_version": "3.4.0", "eventstore_int_ip": f"127.0.71.{n}", **group}
+                for n in (1, 2, 3)
+            }
+        )
         assert made["problems"] == []
-        # The plan warns of a run directory in /tmp, which is where tmp_path usually is.
-        return {**made["hosts"]["node1"], "dns": made["dns"], "provider": made["provider"], "notes": []}
+        return {**made["hosts"]["node1"], "dns": made["dns"], "provider": made["provider"]}
 
     monkeypatch.setattr(discovery, "resolve", lambda _name, **_: ["127.0.71.3", "127.0.71.2", "127.0.71.1"])
     return make
 
 
 @pytest.fixture
-def look(run_module):
-    def run(given, **more):
-        result = run_module("es_preflight", {"plan": given, "controller_time": time.time(), **more}, check=True)
-        assert not result.get("failed"), result
-        assert result["changed"] is False
-        return result
+def look():
+    def run(given, controller_time=None):
+        return make_task(check=True).call(preflight.inspect, given, controller_time=controller_time or time.time())
 
     return run
 
@@ -508,12 +511,18 @@ def test_data_that_outlived_their_account_get_commands_that_create_it(machine, l
 
 
 def test_no_systemd(machine, look, monkeypatch, tmp_path):
-    given = machine(eventstore_service_provider="systemd")
+    given = machine(eventstore_service_provider="systemd", eventstore_run_dir="/run/eventstore")
     monkeypatch.setattr(systemd, "BOOTED", tmp_path / "nowhere")
     assert "systemd" in only(look(given), "no-systemd")
     monkeypatch.setattr(systemd, "BOOTED", tmp_path)
     monkeypatch.setattr(programs, "run", lambda *_words, **_how: (0, "", ""))
     assert look(given)["problems"] == []
+
+
+def test_a_run_directory_that_the_unit_hides_is_refused(machine, look, monkeypatch, tmp_path):
+    monkeypatch.setattr(systemd, "BOOTED", tmp_path)
+    monkeypatch.setattr(programs, "run", lambda *_words, **_how: (0, "", ""))
+    assert "eventstore_run_dir /dev/shm/es" in only(look(machine(eventstore_run_dir="/dev/shm/es")), "run-directory")  # noqa: S108
 
 
 def test_another_account_needs_root(machine, look, monkeypatch):
@@ -532,18 +541,9 @@ def test_few_files_are_worth_a_note(machine, look, monkeypatch):
     assert look({**given, "notes": ["of the plan"]})["notes"] == ["of the plan"]
 
 
-def test_half_a_plan_is_refused(machine, run_module):
-    given = copy.deepcopy(machine())
-    del given["dns"], given["nodes"]
-    result = run_module("es_preflight", {"plan": given})
-    assert result["failed"]
-    assert "lacks dns, nodes" in result["msg"]
-
-
-def test_a_plan_for_windows_is_refused(machine, run_module):
-    result = run_module("es_preflight", {"plan": {**machine(), "platform": "windows"}})
-    assert result["failed"]
-    assert "ansible_connection" in result["msg"]
+def test_a_plan_for_windows_is_refused(machine, look):
+    with pytest.raises(ModuleFailed, match="ansible_connection"):
+        look({**machine(), "platform": "windows"})
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can listen on that port")
@@ -628,7 +628,12 @@ def today(tmp_path, monkeypatch):
             "eventstore_archive_checksum": "sha256:" + "0" * 64,
             **variables,
         }
-        made = plan({f"node{n}": {"eventstore_int_ip": f"127.0.71.{n}", **group} for n in (1, 2, 3)})
+        made = plan(
+            {
+                f"node{n}": {"eventstore_version": "3.4.0", "eventstore_int_ip": f"127.0.71.{n}", **group}
+                for n in (1, 2, 3)
+            }
+        )
         assert made["problems"] == []
         return {**made["hosts"]["node1"], "dns": made["dns"], "provider": made["provider"]}
 

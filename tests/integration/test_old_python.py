@@ -1,26 +1,31 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""On a machine whose Python is too old for all other modules, es_preflight runs far enough to say so."""
+"""On a host whose Python is too old, or lacks PyYAML, preflight says so."""
 
 from __future__ import annotations
 
-import ast
 import shutil
 import subprocess
+import venv
 from pathlib import Path
 
 import pytest
 
 from tests.integration.admin.test_users import playbook
-from tests.lab_site import ROOT
 
 
-def test_es_preflight_evaluates_no_annotation_that_needs_python_3_9() -> None:
-    tree = ast.parse((ROOT / "plugins/modules/internal/es_preflight.py").read_text("utf-8"), feature_version=(3, 7))
-    annotations = [getattr(node, "annotation", None) or getattr(node, "returns", None) for node in ast.walk(tree)]
-    assert [ast.unparse(found) for found in annotations if isinstance(found, (ast.Subscript, ast.BinOp))] == []
+def play_site(folder: Path, python: str) -> str:
+    variables = {"eventstore_version": "24.10.4", "eventstore_tls": "insecure", "eventstore_discovery": "seeds"}
+    machine = {"ansible_connection": "local", "ansible_python_interpreter": python}
+    group = {"hosts": {"127.0.0.11": machine}, "vars": variables}
+    return playbook(folder, "playbooks/site.yml", "--check", fails=True, eventstore=group)
 
 
-@pytest.mark.slow  # the test above
+def test_a_python_without_pyyaml_is_named(tmp_path: Path) -> None:
+    venv.create(tmp_path / "bare", symlinks=True)
+    assert "no-yaml" in play_site(tmp_path, str(tmp_path / "bare/bin/python"))
+
+
+@pytest.mark.slow  # test_preflight_steps.py
 def test_a_real_python_3_8_is_named(tmp_path: Path) -> None:
     from ansible.release import __version__
 
@@ -29,10 +34,7 @@ def test_a_real_python_3_8_is_named(tmp_path: Path) -> None:
     python = shutil.which("python3.8")
     if not python or subprocess.call([python, "-c", ""]):  # a shim of pyenv can lead nowhere
         python = installed_python(tmp_path / "python")
-    variables = {"eventstore_version": "24.10.4", "eventstore_tls": "insecure", "eventstore_discovery": "seeds"}
-    machine = {"ansible_connection": "local", "ansible_python_interpreter": python}
-    group = {"hosts": {"127.0.0.11": machine}, "vars": variables}
-    assert "python-old" in playbook(tmp_path, "playbooks/site.yml", "--check", fails=True, eventstore=group)
+    assert "python-old" in play_site(tmp_path, python)
 
 
 def installed_python(prefix: Path) -> str:

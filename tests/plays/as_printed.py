@@ -3,7 +3,7 @@
 
 Each command is read from its document, and runs in a shell on a terminal, so password prompts are real. The reader
 supplies only what a document cannot: the packages, checksums, passwords, and the times of the incident.
-A story that follows one of the six chapters of the manual takes them from a ``Chapter``, so that it can forget none.
+A story that follows a chapter of the manual takes them from a ``Chapter``, so that it can forget none.
 
 ``test_readme.py`` runs this in a box. Arguments: a story, and optionally a virtual environment with another Ansible.
 """
@@ -38,11 +38,14 @@ from tests.doubles.hosts.signed_repository import add_repository, publish
 from tests.plays.migration_story import follow_migration_guide
 from tests.plays.reader import PASSWORDS, Chapter, Reader, read_blocks, read_commands
 
-DEPLOY = (ROOT / "docs/docsite/rst/guide_deploy.rst").read_text(encoding="utf-8")
-REPOSITORY = (ROOT / "docs/docsite/rst/guide_repository.rst").read_text(encoding="utf-8")
-UNDO = (ROOT / "docs/docsite/rst/guide_undo.rst").read_text(encoding="utf-8")
+DEPLOY = (ROOT / "docs/docsite/rst/deploy.rst").read_text(encoding="utf-8")
+REPOSITORY_SECTIONS = ("Setting up a repository", "Restore drills")
+REPOSITORY = Chapter("backup", *REPOSITORY_SECTIONS).text
+UNDO = Chapter(
+    "restore", "Find out what happened", "Undo a deletion", "Look at the past in a clone", "Point-in-time restore"
+).text
 STAGING_CERTIFICATES = "certificates/staging"
-UPGRADE = "26.1.2"  # of the chapter on daily operation
+UPGRADE = "26.1.2"
 VAULT_FILE = {"ANSIBLE_VAULT_PASSWORD_FILE": "vault-password"}  # in place of -J, as the chapter on deploying advises
 
 
@@ -104,14 +107,32 @@ def check_leftovers(*with_secrets: str) -> None:
 
 
 def install_collection(reader: Reader, chapter: Chapter) -> None:
-    """Install the pinned release from a fresh clone, and then the last commit in its place."""
+    """Install the collection from a fresh clone, with and without naming a commit."""
     run("git", "clone", "--quiet", ROOT, HOME / "clone")
+    commit = run("git", "-C", HOME / "clone", "rev-parse", "HEAD").strip()
     reader.company.hand_over()
-    pinned = chapter.take("git+URL,").replace("URL", f"file://{HOME}/clone")
+    pinned = chapter.take("git+URL,").replace("URL,COMMIT", f"file://{HOME}/clone,{commit}")
     latest = chapter.take("git+file:").replace("/path/to/clone", f"{HOME}/clone")
     for command in (pinned, latest):
         run("rm", "-r", HOME / ".ansible/collections")
         assert "was installed successfully" in reader.enter(command)
+
+
+def connect(reader: Reader, chapter: Chapter, output: str) -> None:
+    """Get the CA and the generated login, give an application its user, and choose the passwords of admin and ops."""
+    reader.enter(chapter.take("-m fetch"))
+    run("install", "-D", HOME / "ca.crt", HOME / "certificates/ca/ca.crt")  # where the test's client looks
+    reader.company.hand_over()
+    (login,) = re.findall(r"admin:[0-9a-f]{32}", reader.enter(chapter.take("head -n 1")))
+    assert login.partition(":")[2] not in output
+    assert request(NODES[0], "/users/$current", login=login)[0] == 200
+
+    users = chapter.take("eventstore_users:") + '\n  - {name: ops, password: "{{ vault_ops_password }}"}'
+    reader.add_to_inventory(f'{users}\neventstore_admin_password: "{{{{ vault_admin_password }}}}"')
+    vault = chapter.take("vault_shop_password:")
+    reader.type_passwords("\n".join(vault.replace("shop", user) for user in PASSWORDS))
+    for words in ("mkdir", "ansible-vault create", ".users "):
+        reader.enter(chapter.take(words))
 
 
 def deploy(reader: Reader, chapter: Chapter, *, is_careless: bool = False) -> str:
@@ -120,9 +141,6 @@ def deploy(reader: Reader, chapter: Chapter, *, is_careless: bool = False) -> st
     A careless reader forgets the vendor's repository at first, and then makes a dry run.
     """
     reader.write("hosts.yml", chapter.take("# hosts.yml"))
-    reader.type_passwords(chapter.take("vault_admin_password:"))
-    for words in ("mkdir", "ansible-vault create", "new_ca", "ansible-vault encrypt"):
-        reader.enter(chapter.take(words))
     site = chapter.take(".site ")
     if is_careless:
         assert "Add the repository with this version" in " ".join(reader.enter(site, status=2).split())
@@ -131,10 +149,12 @@ def deploy(reader: Reader, chapter: Chapter, *, is_careless: bool = False) -> st
     add_repository(ADDRESSES)
     if is_careless:
         reader.enter(f"{site} --check --diff")
-    check_deployment(reader.enter(site))
+    output = reader.enter(site)
+    connect(reader, chapter, output)
+    check_deployment(output)
     for host in ADDRESSES:
         assert "kurrentdb" not in on(host, "dpkg-query --show"), "the package is only unpacked"
-    return site
+    return f"{site} -J"
 
 
 def read_node_pids() -> set[tuple[str, str]]:
@@ -166,8 +186,8 @@ def operate(reader: Reader, chapter: Chapter) -> None:
 
     reader.enter("ansible-playbook eventstore.cluster.backup -i hosts.yml")
     reader.edit("hosts.yml", "26.0.4", UPGRADE)
-    for words in ("--check", f"upgrade_accept={UPGRADE}"):
-        reader.enter(chapter.take(words))
+    for option in ("--check", f"-e upgrade_accept={UPGRADE}"):
+        reader.enter(f"ansible-playbook eventstore.cluster.rolling_upgrade -i hosts.yml {option}")
     for node in NODES:
         assert json.loads(request(node, "/info")[1])["dbVersion"].startswith(UPGRADE)
 
@@ -182,15 +202,14 @@ def operate(reader: Reader, chapter: Chapter) -> None:
 def follow_first_chapters(venv: str) -> None:
     """Install the collection, and deploy, operate and remove a cluster."""
     reader = Reader(Company(), venv)
-    chapters = [Chapter(name) for name in ("guide_safety", "guide_requirements", "guide_deploy", "guide_options")]
-    _safety, requirements, deploying, operation = chapters
+    chapters = [Chapter(name) for name in ("concepts", "install", "deploy", "daily-operation")]
+    _concepts, requirements, deploying, operation = chapters
     offer_update()
     install_collection(reader, requirements)
     requirements.skip("eventstore_rclone_archive", "the story 'repository' uses it")
 
     site = deploy(reader, deploying, is_careless=True)
     assert re.findall(r"changed=(\d+)", reader.enter(site)) == ["0"] * 3
-    reader.enter(deploying.take(".users "))
     reader.enter(deploying.take(".status "))
     assert "orders" in (HOME / "orders.html").read_text()
 
@@ -250,7 +269,7 @@ def prepare_incident(reader: Reader, commands: list[str]) -> dict[str, str]:
 
 def supply_rclone() -> dict[str, str]:
     """Pack this computer's rclone in place of the download, and return the variables that name it."""
-    variables = dict(yaml.safe_load(Chapter("guide_requirements").take("eventstore_rclone_archive")))
+    variables = dict(yaml.safe_load(Chapter("install").take("eventstore_rclone_archive")))
     path = HOME / variables["eventstore_rclone_archive"]
     path.parent.mkdir(exist_ok=True)
     with zipfile.ZipFile(path, "w") as archive:
@@ -280,13 +299,12 @@ def back_up(reader: Reader, chapter: Chapter) -> None:
 
 def follow_repository_guide(venv: str) -> None:
     """Deploy, back up to a repository, and rehearse a restore."""
-    reader, chapter = Reader(Company(), venv), Chapter("guide_repository")
+    reader, chapter = Reader(Company(), venv), Chapter("backup", *REPOSITORY_SECTIONS)
     # The test's client needs the HTTP API. Only without pipelining are there temporary files that could stay behind.
     own = {"eventstore_database_options": {"EnableAtomPubOverHttp": True}, "ansible_pipelining": False}
     reader.write("group_vars/all.yml", yaml.safe_dump(own))
-    deploy(reader, Chapter("guide_deploy"))
+    deploy(reader, Chapter("deploy"))
     chapter.skip("s3:ListBucket", "only AWS can apply this policy")
-    chapter.skip("repository_as_of", "WebDAV keeps no versions; test_deleted_bucket.py uses the option on S3")
 
     back_up(reader, chapter)
     check_leftovers("/etc/eventstore/repository.json")
@@ -303,13 +321,13 @@ def migrate_and_back_up(venv: str) -> None:
     """Follow the chapter on migrating, and then the one on the repository, to which it leads."""
     reader = Reader(Company(), venv)
     follow_migration_guide(reader)
-    back_up(reader, Chapter("guide_repository"))
+    back_up(reader, Chapter("backup", *REPOSITORY_SECTIONS))
 
 
 def follow_undo_guide(venv: str) -> None:
     """Deploy, make a mistake, and undo it in each way."""
     reader = Reader(Company(), venv)
-    deploy(reader, Chapter("guide_deploy"))
+    deploy(reader, Chapter("deploy"))
 
     reader.environment |= VAULT_FILE
     commands = read_commands(UNDO)

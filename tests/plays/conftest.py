@@ -12,7 +12,7 @@ import typing as t
 
 import pytest
 
-from tests.lab_site import Site, has_full_cluster, wait_for
+from tests.support.lab_site import Site, has_full_cluster, wait_for
 
 WORKER = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0")[2:])
 KINDS: dict[str, dict[str, object]] = {

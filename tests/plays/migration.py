@@ -11,7 +11,7 @@ from pathlib import Path
 
 import psutil
 
-from tests.lab_site import COMPILED, ROOT
+from tests.support.lab_site import COMPILED, OPEN, ROOT
 
 
 @contextlib.contextmanager
@@ -31,6 +31,7 @@ def provide_group(
         "ansible_python_interpreter": str(python),
         "eventstore_cluster_name": name,
         "eventstore_version": version,
+        **OPEN,
         "eventstore_archive": str(archive),
         "eventstore_archive_checksum": f"sha256:{Path(f'{archive}.sha256').read_text().strip()}",
         "eventstore_service_provider": "process",

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Follows the chapter "Leaving an old version", from a hand-made cluster to its retirement, with an HTTP client."""
+"""Follows the chapter "Migrating from an old version", from a hand-made cluster to its retirement."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ def render_tcp_inventory(reader: Reader, inventory: str, variables: str) -> None
 
 
 def follow_migration_guide(reader: Reader) -> None:
-    chapter = Chapter("guide_migrate")
+    chapter = Chapter("migrate")
 
     def enter(words: str, status: int = 0) -> str:
         return " ".join(reader.enter(chapter.take(words), status).split())

@@ -14,7 +14,7 @@ import typing as t
 from tests.doubles.callback_plugins.played import record_playbooks
 from tests.doubles.hosts.company import ADDRESSES, DOMAIN, HOME, JUMP, OPERATOR, ROOT, SUDO_PASSWORD, Company
 
-PASSWORDS = {"admin": "secret-of-admin", "ops": "secret-of-ops"}
+PASSWORDS = {"admin": "secret-of-admin", "ops": "secret-of-ops", "shop": "secret-of-the-shop"}
 VAULT_KEY = "secret-of-the-vault"
 PROMPTS = {b"Vault password: ": VAULT_KEY, b"password for user 'admin':": PASSWORDS["admin"]}
 
@@ -42,12 +42,26 @@ def list_warnings(output: str) -> list[str]:
     return [" ".join(warning.split()) for warning in found]
 
 
-class Chapter:
-    """The commands and files that a chapter prints. A story must take each of them, or skip it with a reason."""
+def read_section(guide: str, heading: str) -> str:
+    """Return the section of a guide that has this heading, with its subsections."""
+    headings = list(re.finditer(r"^(\S.*)\n([=^-])\2{2,}$", guide, re.MULTILINE))
+    found = [each for each in headings if each[1] == heading]
+    assert len(found) == 1, f"expected one heading {heading!r}, found {len(found)}"
+    start, rank = found[0].start(), "=-^".index
+    ends = (each.start() for each in headings if each.start() > start and rank(each[2]) <= rank(found[0][2]))
+    return guide[start : next(ends, len(guide))]
 
-    def __init__(self, name: str) -> None:
+
+class Chapter:
+    """The commands and files that a chapter prints. A story must take each of them, or skip it with a reason.
+
+    A story that follows only a part of the chapter names the headings of those ``sections``.
+    """
+
+    def __init__(self, name: str, *sections: str) -> None:
         self.name = name
-        self.text = (ROOT / f"docs/docsite/rst/{name}.rst").read_text(encoding="utf-8")
+        page = (ROOT / f"docs/docsite/rst/{name}.rst").read_text(encoding="utf-8")
+        self.text = "".join(read_section(page, heading) for heading in sections) or page
         # A block in the language "text" is sample output.
         self.left = read_commands(self.text) + read_blocks(self.text, r"(?!console|text)\S+")
 

@@ -10,7 +10,7 @@ MOST_LINES = 110
 # findings in the log and the rebuild of each index.
 MOST_UPGRADE_LINES = 160
 # A restart that takes longer than 10 s, as on a busy computer, says again and again what it waits for.
-PROGRESS = re.compile(r"(node\d: )?node\d/\w+ (is|has) ")
+PROGRESS = re.compile(r"(node\d: |While node\d restarts: )?node\d/\w+ (is|has) ")
 
 
 def check_length(output: str, most: int = MOST_LINES) -> None:

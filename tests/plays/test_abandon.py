@@ -10,13 +10,13 @@ import uuid
 
 import pytest
 
-from tests.advice import Advice, read_advice
-from tests.lab_site import Site, append, curl, kill_controller, lose_power, stored, wait_for
+from tests.support.advice import Advice, read_advice
+from tests.support.lab_site import Site, append, curl, kill_controller, lose_power, stored, wait_for
 
 OLD, NEW = "24.10.14", "26.1.0"
 STATUS, RESTORE = "playbooks/status.yml", "playbooks/restore.yml"
 
-# The decisions: test_way_back.py, test_holds.py, modules/test_es_restore.py
+# The decisions: test_way_back.py, test_holds.py, restore/steps/test_whole_backups.py
 pytestmark = pytest.mark.slow
 
 

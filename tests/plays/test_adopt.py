@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.lab_site import Site, changed
+from tests.support.lab_site import Site, changed
 
 
 @pytest.fixture

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from tests.doubles.imports import read_tree, unpack
-from tests.lab_site import Site, changed
-from tests.simulation import reader
+from tests.faults.simulation import reader
+from tests.support.lab_site import Site, changed
 
 NET = "127.0.232"
 PLAYBOOK = "playbooks/backup_import.yml"

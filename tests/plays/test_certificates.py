@@ -17,12 +17,14 @@ from pathlib import Path
 import pytest
 
 from tests.doubles.certificates import Pair, authority, leaf, rsa_key
-from tests.lab_site import ROOT, changed
+from tests.support.lab_site import ROOT, changed
 
 PLAY = """
 - hosts: eventstore
   gather_facts: false
   connection: local
+  vars:
+    preflight_playbook: certificates  # which leaves out the checks of the hosts: the plan has only what this role reads
   tasks:
     - ansible.builtin.import_role:
         name: eventstore.cluster.certificates

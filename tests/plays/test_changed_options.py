@@ -11,8 +11,8 @@ import json
 import psutil
 import pytest
 
-from tests.lab_site import Site, has_full_cluster, lose_power, wait_for
-from tests.watcher import Watcher
+from tests.support.lab_site import Site, has_full_cluster, lose_power, wait_for
+from tests.support.watcher import Watcher
 
 NET = "127.0.92"
 HOSTS = ("node1", "node2", "node3")

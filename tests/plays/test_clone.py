@@ -8,8 +8,8 @@ import shutil
 
 import pytest
 
-from tests.lab_site import Site, append, curl, has_full_cluster, kill_controller, stored, wait_for
 from tests.plays.test_restore import added
+from tests.support.lab_site import Site, append, curl, has_full_cluster, kill_controller, stored, wait_for
 
 CLONE = "playbooks/clone.yml"
 NEW = "of-staging"
@@ -21,7 +21,7 @@ def forget_former_data(cluster: Site) -> None:
         shutil.rmtree(aside)
 
 
-# test_restore.py kills the same plays, which clone imports.
+# test_restore.py kills the same tasks, which clone imports.
 @pytest.mark.parametrize("interrupted", [False, pytest.param(True, marks=pytest.mark.slow)])
 def test_a_cluster_becomes_a_copy_of_another_one_without_its_passwords(cluster: Site, interrupted: bool) -> None:
     cluster.need_managers()  # later nodes have no users without TLS

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from tests.integration.lab.modern_nodes import ask
-from tests.lab_site import Site
+from tests.support.lab_site import Site
 
 pytestmark = pytest.mark.slow  # without playbooks: integration/admin/test_subscriptions_in_elections.py
 NET, OTHER = "127.0.162", "127.0.165"

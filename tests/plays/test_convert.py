@@ -12,9 +12,9 @@ import pytest
 import yaml
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
-from tests.lab_site import HOSTS, Site, append, changed, curl, lose_power, stored, wait_for
 from tests.plays.conftest import KINDS
-from tests.watcher import Writer
+from tests.support.lab_site import HOSTS, Site, append, changed, curl, lose_power, stored, wait_for
+from tests.support.watcher import Writer
 
 NET = "127.0.234"
 SCALE = ("playbooks/scale.yml", "-e", "stop_cluster=cluster1")

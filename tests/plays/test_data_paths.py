@@ -11,7 +11,7 @@ import uuid
 
 import pytest
 
-from tests.lab_site import HOSTS, Site, append, changed, has_full_cluster, lose_power, stored, wait_for
+from tests.support.lab_site import HOSTS, Site, append, changed, has_full_cluster, lose_power, stored, wait_for
 
 STOP = ("playbooks/stop.yml", "-e", "stop_cluster=cluster1")
 REMOVE_DATA = ("playbooks/remove.yml", "-e", "stop_cluster=cluster1", "-e", "database_remove_data=cluster1")

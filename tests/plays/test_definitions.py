@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.lab_site import Site, curl
+from tests.support.lab_site import Site, curl
 
 OPTIONS = {"RunProjections": "All", "EnableAtomPubOverHttp": True}
 QUERY = "fromStream('orders')\n.when({\n  $init: () => ({count: 0})\n})\n"

@@ -27,7 +27,12 @@ DEFINED = {
 @pytest.mark.slow  # integration/admin/test_definitions.py
 def test_files_beside_the_inventory_and_slips(tmp_path: Path) -> None:
     hosts = {f"node{number}": {"eventstore_int_ip": ip} for number, ip in enumerate(STATES, 1)}
-    variables = {"eventstore_cluster_mode": "nodes", "eventstore_discovery": "seeds", **DEFINED}
+    variables = {
+        "eventstore_version": "3.4.0",
+        "eventstore_cluster_mode": "nodes",
+        "eventstore_discovery": "seeds",
+        **DEFINED,
+    }
 
     def run(book: str, *arguments: str, fails: bool = False, **given: object) -> str:
         group = {"hosts": hosts, "vars": {**variables, **given}}

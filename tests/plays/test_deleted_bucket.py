@@ -10,8 +10,8 @@ import pytest
 
 from tests.doubles import s3_server
 from tests.doubles.backup_repository import needs_rclone
-from tests.lab_site import HOSTS, Site, curl, lose_power, stored, wait_for
 from tests.plays.test_restore import added
+from tests.support.lab_site import HOSTS, Site, curl, lose_power, stored, wait_for
 
 if t.TYPE_CHECKING:
     from pathlib import Path

@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 
 from tests.doubles import corruption
-from tests.lab_site import HOSTS, Site, as_needed, curl, has_full_cluster, lose_power, wait_for
+from tests.support.lab_site import HOSTS, Site, as_needed, curl, has_full_cluster, lose_power, wait_for
 
 RESTORE, REPAIR, CONFIRMED = "playbooks/restore.yml", "playbooks/repair.yml", ("-e", "stop_cluster=cluster1")
 # A Python for which the disk of DATA has 512 MiB free, plus whatever is deleted from the chunks there.

@@ -13,8 +13,8 @@ import uuid
 import pytest
 import yaml
 
-from tests.advice import Command, read_advice
-from tests.lab_site import Site, append, has_full_cluster, lose_power, stored, wait_for
+from tests.support.advice import Command, read_advice
+from tests.support.lab_site import Site, append, has_full_cluster, lose_power, stored, wait_for
 
 SITE = "playbooks/site.yml"
 RECOVER = "playbooks/recover.yml"
@@ -175,7 +175,7 @@ def test_the_advice_of_recover_stops_the_empty_nodes_that_run(tmp_path_factory: 
         site.remove()
 
 
-@pytest.mark.slow  # unit/filter/test_recovery_filters.py has the advice
+@pytest.mark.slow  # unit/plugin_utils/steps/test_recover_steps.py has the advice
 def test_the_advice_of_recover_works_after_two_data_disks_are_lost(cluster: Site) -> None:
     event = str(uuid.uuid4())
     wait_for(lambda: append(cluster.nodes[0], event) == 201)

@@ -27,7 +27,7 @@ def plan_of(tmp_path):
     def run(variables):
         inventory = {
             "eventstore": {
-                "vars": {"ansible_connection": "ssh", "base": "/srv/es", **variables},
+                "vars": {"ansible_connection": "ssh", "eventstore_version": "3.4.0", "base": "/srv/es", **variables},
                 "hosts": {f"node{n}": {"ansible_host": f"192.168.1.1{n}"} for n in (1, 2, 3)},
             }
         }

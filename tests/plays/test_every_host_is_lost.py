@@ -8,7 +8,7 @@ import typing as t
 import uuid
 
 from tests.doubles.backup_repository import needs_rclone
-from tests.lab_site import HOSTS, Site, append, lose_power, stored
+from tests.support.lab_site import HOSTS, Site, append, lose_power, stored
 
 if t.TYPE_CHECKING:
     from pathlib import Path

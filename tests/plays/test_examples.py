@@ -126,10 +126,8 @@ def test_the_conditional_example_does_nothing_where_no_node_can_be_spared(cluste
     assert worked(done) == []
 
 
-(PRINTED,) = re.findall(
-    r"^    - \S+es_gossip_facts:\n(?:    .*\n)+", (ROOT / "README.md").read_text("utf-8"), re.MULTILINE
-)
-CONDITION = yaml.safe_load(PRINTED)[1]["when"]
+(FOLLOWERS,) = yaml.safe_load((ROOT / "examples/own_playbooks/followers.yml").read_text("utf-8"))
+CONDITION = FOLLOWERS["tasks"][1]["when"]
 HEALTHY = ("Slave", "Master", "Slave")
 
 
@@ -162,16 +160,9 @@ def test_the_readmes_condition_holds_only_on_the_hosts_of_followers(
     assert sorted(worked(done)) == expected
 
 
-def test_the_readme_prints_the_tasks_of_the_play_that_it_runs() -> None:
-    (play,) = yaml.safe_load((ROOT / "examples/own_playbooks/followers.yml").read_text("utf-8"))
-    for task in play["tasks"]:
-        del task["name"]
-    assert play["tasks"] == yaml.safe_load(PRINTED)
-
-
 def test_the_modules_example_has_the_same_condition() -> None:
     text = (ROOT / "plugins/modules/es_gossip_facts.py").read_text("utf-8")
-    assert [line for line in CONDITION if f"- {line}\n" not in text] == []
+    assert f"  when: {CONDITION}\n" in text
 
 
 @pytest.mark.parametrize(

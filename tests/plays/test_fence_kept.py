@@ -10,7 +10,7 @@ import pytest
 import yaml
 from cryptography import x509
 
-from tests.lab_site import Site, curl, wait_for
+from tests.support.lab_site import Site, curl, wait_for
 
 NET = "127.0.171"
 OLD, NEW = ("node1", "node2", "node3"), ("node4", "node5", "node6")
@@ -42,7 +42,7 @@ def fetch_served(number: int) -> x509.Certificate:
     return x509.load_pem_x509_certificate(ssl.get_server_certificate((f"{NET}.1{number}", 2113)).encode())
 
 
-@pytest.mark.slow  # unit/action/test_es_fence_action.py and unit/module_utils/deploy/fence have the decisions
+@pytest.mark.slow  # unit/plugin_utils/steps/test_fence_steps.py and unit/module_utils/deploy/fence have the decisions
 def test_later_runs_keep_the_fence(site: Site) -> None:
     plan_sites(site, OLD)
     site.deploy()

@@ -13,9 +13,9 @@ import pytest
 import yaml
 
 from tests.doubles.old_index import make_index, read_files, write_files
-from tests.lab_site import HOSTS, Site, append, curl, wait_for
 from tests.plays.roll_output import MOST_UPGRADE_LINES, check_length
-from tests.watcher import Watcher, Writer
+from tests.support.lab_site import HOSTS, Site, append, curl, wait_for
+from tests.support.watcher import Watcher, Writer
 
 # As an operator of 5.0 has it, with what 20.6 renamed, turned round and removed.
 OPTIONS = {"AdminOnExt": False, "StructuredLog": True, "EnableAtomPubOverHTTP": True, "MaxMemTableSize": 500000}

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.lab_site import Site, changed, curl
+from tests.support.lab_site import Site, changed, curl
 
 NET = "127.0.243"
 
@@ -25,7 +25,9 @@ def test_only_the_first_site_sets_the_passwords(tmp_path: Path, family: str) -> 
         assert "Users and passwords set: admin, ops" in said
         assert "default-password" not in said
         site.change(eventstore_users=[{"name": "ops", "password": "another"}])
-        assert set(changed(site.play("playbooks/site.yml").stdout).values()) == {0}
+        again = site.play("playbooks/site.yml")
+        assert set(changed(again.stdout).values()) == {0}
+        assert (again.returncode, "the password of ops is not that of the inventory" in again.stdout) == (2, True)
         logins = ("admin:changeit", "ops:changeit", "admin:of-admin", "ops:of-ops")
         url = f"{'https' if family else 'http'}://{site.nodes[0]}/users/$current"
         assert [curl(url, "--user", login, *trust)[0] for login in logins] == [401, 401, 200, 200]
@@ -41,7 +43,8 @@ def test_a_site_that_ended_after_the_election_is_finished_by_the_next(tmp_path: 
     given = {"eventstore_admin_password": "of-admin", "eventstore_users": [{"name": "has no password"}]}
     site.change(**given)
     try:
-        assert site.play("site.yml").returncode == 2
+        # Without the check before the start, the run fails only when it creates that user.
+        assert site.play("site.yml", "-e", '{"preflight_sets_up": []}').returncode == 2
         url = f"http://{site.master()}/users/"
         by_hand = '{"loginName": "app", "fullName": "app", "groups": [], "password": "by-hand"}'
         assert curl(url, "--user", "admin:changeit", "-H", "Content-Type: application/json", "-d", by_hand)[0] == 201

@@ -10,7 +10,7 @@ import uuid
 import pytest
 
 from tests.doubles import certificates
-from tests.lab_site import HOSTS, Site, append, curl, has_full_cluster, stored, wait_for
+from tests.support.lab_site import HOSTS, Site, append, curl, has_full_cluster, stored, wait_for
 
 pytestmark = pytest.mark.slow  # a node that is started alone over TLS: service/test_joining_node.py
 NET = "127.0.73"

@@ -8,8 +8,8 @@ import signal
 
 import pytest
 
-from tests.lab_site import HOSTS, Site, changed, curl, has_full_cluster, wait_for
-from tests.watcher import Writer
+from tests.support.lab_site import HOSTS, Site, changed, curl, has_full_cluster, wait_for
+from tests.support.watcher import Writer
 
 pytestmark = pytest.mark.slow  # that nothing is stopped without its name: test_stop_start_recover.py
 NET = "127.0.99"

@@ -11,9 +11,9 @@ import uuid
 
 import pytest
 
-from tests.lab_site import Site, as_needed, has_full_cluster, stored, wait_for
 from tests.plays.test_clone import forget_former_data
 from tests.plays.test_restore import RESTORE, added
+from tests.support.lab_site import Site, as_needed, has_full_cluster, stored, wait_for
 
 INSPECT, CONFIRMED = "playbooks/inspect.yml", ("-e", "stop_cluster=cluster1")
 

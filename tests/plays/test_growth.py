@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.lab_site import Site, curl, wait_for
+from tests.support.lab_site import Site, curl, wait_for
 
 NET = "127.0.107"
 NEW = ("node4", "node5")

@@ -8,8 +8,8 @@ import typing as t
 import pytest
 
 from tests.doubles import certificates
-from tests.lab_site import HOSTS, Site
-from tests.watcher import Writer, trusting
+from tests.support.lab_site import HOSTS, Site
+from tests.support.watcher import Writer, trusting
 
 pytestmark = pytest.mark.slow  # the hand-over alone: unit/module_utils/service/stopping/test_handover.py
 NET = "127.0.74"
@@ -65,7 +65,7 @@ def test_another_node_leads_before_the_leader_is_stopped(site: Site) -> None:
 
 
 def test_without_a_password_the_node_uses_its_certificate(site: Site) -> None:
-    site.change(eventstore_turn={})  # the canary needs the password
+    site.change(eventstore_turn={}, eventstore_admin_password="")  # the canary needs the password
     said, gap_s = roll(site)
     assert gap_s < STOPPING_S / 2, said
     assert "is stopped without a switchover" not in said

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
-from tests.lab_site import HOSTS, Site, lose_power
+from tests.support.lab_site import HOSTS, Site, lose_power
 
 NEW = "24.10.14"
 INVALID = "- debug:\n    msg: {{ unquoted }} text"
@@ -126,7 +126,7 @@ def test_a_failed_include_fails_the_run_and_the_next_one_finishes_the_hooks(clus
 @pytest.mark.slow  # the previous test
 @pytest.mark.parametrize(("fault", "code"), [(INCLUDES_NOTHING, 2), (UNREACHABLE, 4)], ids=["include", "unreachable"])
 def test_a_hook_fails_while_all_hosts_are_in_the_batch(site: Site, fault: str, code: int) -> None:
-    """That is so in the leader's turn, and when a run finishes the hooks of an earlier one."""
+    """That is so when a run finishes the hooks of an earlier one."""
     site.deploy()
     leader = f"node{site.nodes.index(site.master()) + 1}"
     (site.lab / leader / "config/database.yaml").touch()
@@ -137,14 +137,12 @@ def test_a_hook_fails_while_all_hosts_are_in_the_batch(site: Site, fault: str, c
     attempts = ["after"] if fault == UNREACHABLE else ["after", "before", "after"]
     assert (project.run(code, after=fault)[1], site.pids()) == ([f"{kind} {leader}" for kind in attempts], pids)
     assert f"{leader}: an earlier run has not finished the 'after' hooks" in site.done("playbooks/start.yml")
-    roles = ["eventstore.cluster.services", "eventstore.cluster.rolling"]
-    project = Project(site, site.folder / "own", "")
-    (site.folder / "own/wrapper.yml").write_text(json.dumps([{"hosts": leader, "gather_facts": False, "roles": roles}]))
+    project = Project(site, site.folder / "later", "rolling_restart")
     assert project.run(0)[1][0] == f"after {leader}"
     assert not list(site.lab.glob("node?/config/unfinished-hooks"))
 
 
-@pytest.mark.slow  # tests/unit/action/test_es_hooks_action.py
+@pytest.mark.slow  # tests/unit/plugin_utils/steps/test_hook_steps.py
 @pytest.mark.parametrize("has_turn", [True, False])
 def test_after_a_failed_before_hook_the_next_run_succeeds(cluster: Site, tmp_path: Path, has_turn: bool) -> None:
     """The 'after' hook needs a variable of the 'before' hook."""
@@ -160,7 +158,7 @@ def test_after_a_failed_before_hook_the_next_run_succeeds(cluster: Site, tmp_pat
     assert not list(cluster.lab.glob("node?/config/unfinished-hooks"))
 
 
-@pytest.mark.slow  # tests/unit/action/test_es_hooks_action.py
+@pytest.mark.slow  # tests/unit/plugin_utils/steps/test_hook_steps.py
 def test_an_upgrade_that_pauses_leaves_no_host_drained(site: Site) -> None:
     """The 'before' hook fails on the last old host, which a run with upgrade_pause never restarts."""
     project = Project(site, site.folder / "project", "rolling_upgrade", **deploy_with_work(site, "rolling_upgrade"))

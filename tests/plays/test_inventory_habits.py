@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.lab_site import Site, changed, lose_power
+from tests.support.lab_site import Site, changed, lose_power
 
 pytestmark = pytest.mark.slow  # tests/unit/test_operator_habits.py
 

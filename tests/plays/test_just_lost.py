@@ -10,7 +10,7 @@ import pytest
 
 from tests.doubles.gossip.picture import body, picture
 from tests.doubles.gossip.server import Act, ScriptedCluster
-from tests.lab_site import Site
+from tests.support.lab_site import Site
 
 NET = "127.0.246"
 

@@ -5,12 +5,13 @@ from __future__ import annotations
 
 import json
 
-from tests.lab_site import HOSTS, Site
+from tests.support.lab_site import HOSTS, Site
 
 
 def test_a_failure_in_the_turn_of_the_leader_fails_the_roll(cluster: Site) -> None:
     tasks = cluster.folder / "fail_last.yml"
-    tasks.write_text(json.dumps([{"ansible.builtin.fail": {"msg": "no balancer"}, "when": "rolling_last_turn | bool"}]))
+    is_last = "inventory_hostname == ansible_play_hosts_all | last"
+    tasks.write_text(json.dumps([{"ansible.builtin.fail": {"msg": "no balancer"}, "when": is_last}]))
     turn = json.dumps({"eventstore_turn": {"before": [str(tasks)]}})
     before = cluster.pids()
     done = cluster.play("playbooks/rolling_restart.yml", "-e", "rolling_all=cluster1", "-e", turn)

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.lab_site import Site
+from tests.support.lab_site import Site
 
 WARNING = "the licence expires in 12 days"
 

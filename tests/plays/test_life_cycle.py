@@ -11,7 +11,7 @@ import pathlib
 import re
 import uuid
 
-from tests.lab_site import HOSTS, Site, append, stored, wait_for
+from tests.support.lab_site import HOSTS, Site, append, stored, wait_for
 
 NET = "127.0.199"
 
@@ -32,7 +32,7 @@ def test_a_cluster_is_deployed_rolled_backed_up_and_restored(tmp_path: pathlib.P
         site.done("playbooks/certificates.yml", "-e", "new_ca=true")
         site.deploy()
         before = site.pids()
-        rolled = site.play("playbooks/rolling_restart.yml", "-e", "rolling_all=cluster1")
+        rolled = site.play("playbooks/rolling_restart.yml", "-e", "rolling_all=cluster1 eventstore_admin_password=")
         assert rolled.returncode == 0, rolled.stdout + rolled.stderr
         assert "which can be stopped now" in rolled.stdout, "without a password, the node's certificate serves"
         assert "were not checked" not in " ".join(rolled.stderr.split())

@@ -7,7 +7,7 @@ import uuid
 
 import pytest
 
-from tests.lab_site import HOSTS, Site, append, lose_power, stored, wait_for
+from tests.support.lab_site import HOSTS, Site, append, lose_power, stored, wait_for
 
 
 @pytest.mark.slow  # tests/unit/module_utils/deploy/plan/test_lost.py has the decisions

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A whole migration and its way back, from three nodes to a single one. tests/simulation has the failures."""
+"""A whole migration and its way back, from three nodes to a single one. tests/faults/simulation has the failures."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from pathlib import Path
 
 import yaml
 
-from tests.lab_site import ANSIBLE_COMPLAINS, BIN, PLUGINS, ROOT, append, curl, stored
 from tests.plays.migration import provide_group
+from tests.support.lab_site import ANSIBLE_COMPLAINS, BIN, PLUGINS, ROOT, append, curl, stored
 
 OLD_NODES = [f"127.1.92.2{number}" for number in (1, 2, 3)]
 OLD, NEW = OLD_NODES[0], "127.1.92.11"

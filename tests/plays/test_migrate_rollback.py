@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A switch and a return whose target loses its port after the checks. tests/simulation has the other failures."""
+"""A switch and a return whose target loses its port after the checks. The simulation has the other failures."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.lab_site import ANSIBLE_COMPLAINS, BIN, ROOT, append, curl, stored
 from tests.plays.migration import provide_group
+from tests.support.lab_site import ANSIBLE_COMPLAINS, BIN, ROOT, append, curl, stored
 
 pytestmark = pytest.mark.slow
 

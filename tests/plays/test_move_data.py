@@ -9,7 +9,7 @@ import uuid
 
 import pytest
 
-from tests.lab_site import HOSTS, Site, append, changed, has_full_cluster, kill_controller, stored, wait_for
+from tests.support.lab_site import HOSTS, Site, append, changed, has_full_cluster, kill_controller, stored, wait_for
 
 MOVE = "playbooks/move_data.yml"
 MOVED = {"eventstore_data_dir": "{{ lab_machine }}/moved"}

@@ -15,7 +15,7 @@ import pytest
 from tests.doubles import certificates
 from tests.doubles.admin import Nodes
 from tests.integration.lab.modern_nodes import ADMIN, ModernNodes, build, until
-from tests.lab_site import BIN, ROOT
+from tests.support.lab_site import BIN, ROOT
 
 IPS = [f"127.0.119.{number}" for number in (1, 2, 3)]
 LEGACY = {"127.0.119.11": "Master", "127.0.119.12": "Slave", "127.0.119.13": "Slave"}

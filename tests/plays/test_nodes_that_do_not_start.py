@@ -6,7 +6,7 @@ from __future__ import annotations
 import re
 import time
 
-from tests.lab_site import HOSTS, Site, has_full_cluster, lose_power, wait_for
+from tests.support.lab_site import HOSTS, Site, has_full_cluster, lose_power, wait_for
 
 
 def test_start_tells_what_the_managers_say_of_nodes_that_end_again_and_again(cluster: Site) -> None:

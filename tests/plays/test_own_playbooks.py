@@ -1,18 +1,20 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""In an operator's own playbook, no variable is silently ignored, and the error names a role that is missing."""
+"""In an operator's own playbook, the roles deploy with its variables, and no partial run undoes them."""
 
 from __future__ import annotations
 
-import shutil
 import typing as t
 from pathlib import Path
 
 import pytest
 import yaml
 
-from tests.lab_site import ROOT, Site, changed
+from tests.support.lab_site import Site, changed
 
 NET = "127.0.196"
+SITE = "playbooks/site.yml"
+PORT = {"eventstore_replication_port": 1114}
+OPTIONS = {"eventstore_database_options": {"StatsPeriodSec": 77}}
 
 
 @pytest.fixture
@@ -35,10 +37,10 @@ def write(site: Site, name: str, content: object) -> Path:
     return path
 
 
-def play(site: Site, status: int, *plays: object) -> str:
-    done = site.play(str(write(site, "own.yml", list(plays))))
+def play(site: Site, status: int, *plays: object, arguments: t.Sequence[str] = ()) -> str:
+    done = site.play(str(write(site, "own.yml", list(plays))), *arguments)
     assert done.returncode == status, done.stdout + done.stderr
-    return done.stdout + " ".join(done.stderr.split())
+    return done.stdout + done.stderr
 
 
 def wrap(playbook: str, **variables: object) -> object:
@@ -53,53 +55,88 @@ def own(*tasks: object, **keywords: object) -> object:
     return {"hosts": "eventstore", "gather_facts": False, "tasks": list(tasks), **keywords}
 
 
-def test_site_deploys_no_host_without_the_variables_of_a_wrapper(site: Site) -> None:
-    site.change(eventstore_replication_port="{{ port | default(1113) }}")
-    write(site, "group_vars/all.yml", {"eventstore_admin_password": "hunter2"})
-    ignored = {"eventstore_environment": {"A": "hunter2"}, "eventstore_datadir": "/srv/big", "port": 1114}
-    harmless = {"eventstore_node_port": "2113", "eventstore_backup_keep": 3, "eventstore_turn": {"befor": []}}
-    said = play(site, 2, wrap("site", **ignored, **harmless))
-    assert "- ignored-variable: this run ignores your eventstore_admin_password, because Ansible does not" in said
-    assert "ignores your eventstore_datadir, eventstore_environment, eventstore_replication_port, because" in said
-    assert "Write eventstore_data_dir" in said
-    assert "unknown key befor" in said
+def read_options(site: Site) -> dict[str, object]:
+    return dict(yaml.safe_load((site.lab / "node1/config/database.yaml").read_text()))
+
+
+def test_a_run_without_the_variables_of_the_deploying_play_undoes_nothing(site: Site) -> None:
+    write(site, "tuning.yml", OPTIONS)
+    tuning = {"include_vars": "tuning.yml"}
+    tagged = {"import_role": {"name": "eventstore.cluster.deploy"}, "tags": "db"}
+    whole = own(tuning, tagged, vars=PORT)
+    play(site, 0, whole)
+    assert (read_options(site)["StatsPeriodSec"], read_options(site)["ReplicationPort"]) == (77, 1114)
+
+    before = site.state()
+    assert "own.yml, which sets eventstore_database_options, eventstore_replication_port" in site.refused(SITE)
+    assert "Run the whole playbook" in " ".join(play(site, 2, whole, arguments=["--tags", "db"]).split())
+    assert "missing-variables" in play(site, 2, own(role("services"), name="Another play", vars=PORT))
+    assert site.state() == before
+
+    play(site, 0, own(tagged, vars=PORT))
+    assert "StatsPeriodSec" not in read_options(site)
+
+
+@pytest.mark.slow  # the test above, and unit/plugin_utils/deploy/test_own_variables.py
+def test_the_other_playbooks_name_the_variables_that_they_lack(site: Site) -> None:
+    deploy = own(role("deploy"), vars={**OPTIONS, "eventstore_environment": {"A": "b"}, "eventstore_backup_keep": 30})
+    play(site, 0, deploy)
+    assert changed(play(site, 0, deploy)) == {"node1": 0}
+    assert "missing-variables" in site.done("playbooks/status.yml")
+    for playbook in ("drift", "backup", "rolling_restart", "scale", "promote", "take_over", "move_data"):
+        assert "missing-variables" in site.refused(f"playbooks/{playbook}.yml"), playbook
+    restart = {"include_role": {"name": "eventstore.cluster.services", "tasks_from": "state"}}
+    restarting = own(restart, vars={"services_state": "restarted", "stop_cluster": "cluster1"}, name="Restart")
+    assert "missing-variables" in play(site, 2, restarting)
+    site.done("playbooks/stop.yml", "-e", "stop_cluster=cluster1")
+    site.done("playbooks/start.yml")
+
+    record = site.lab / "node1/config/database.yaml.variables"
+    text = record.read_text()
+    record.write_text("")
+    assert "is corrupt" in site.refused(SITE)
+    record.write_text(text)
+    site.change(**OPTIONS, eventstore_environment={"A": "b"}, eventstore_backup_keep=30)
+    site.done(SITE)
+    assert not record.exists()
+
+
+def test_the_roles_that_write_make_the_checks_that_were_skipped(site: Site) -> None:
+    names = ("preflight", "distribution", "certificates", "services", "quorum")
+    roles = own(roles=[{"role": f"eventstore.cluster.{name}", "tags": name} for name in names])
+    assert play(site, 0, roles).count("Check the requirements on every host]") == 1
+    before = site.state()
+    site.change(eventstore_data_dir=str(site.lab / "elsewhere"))
+    assert "data-left-behind" in play(site, 2, roles, arguments=["--tags", "services"])
+    writing = {"import_role": {"name": "eventstore.cluster.services", "tasks_from": "write"}}
+    rescued = {"block": [role("preflight")], "rescue": [{"debug": {"msg": "never mind"}}]}
+    assert "data-left-behind" in play(site, 2, own(rescued, writing, ignore_errors=True)).partition("never mind")[2]
+    assert site.state() == before
+    assert not (site.lab / "elsewhere").exists()
+
+
+def test_the_role_deploy_takes_the_module_defaults_that_fit_it(site: Site) -> None:
+    config = site.lab / "node1/config/database.yaml"
+    defaults = {
+        "eventstore.cluster.es_config": {"exclusive": False},
+        "eventstore.cluster.es_gossip_facts": {"cluster_size": 3},  # for tasks without the option cluster
+    }
+    config.parent.mkdir(parents=True)
+    config.write_text("StatsPeriodSec: 77\n")
+    play(site, 0, own(role("deploy"), module_defaults=defaults))
+    assert read_options(site)["StatsPeriodSec"] == 77
+
+
+def test_a_misspelt_variable_of_a_wrapper_stops_site(site: Site) -> None:
+    said = play(site, 2, wrap("site", eventstore_datadir="/srv/big", eventstore_environment={"A": "hunter2"}))
+    assert "eventstore_data_dir" in said
     assert "hunter2" not in said
     assert not (site.lab / "node1").exists()
 
 
-def test_the_plugin_of_the_example_reads_the_variables_beside_a_wrapper_with_their_usual_precedence(site: Site) -> None:
-    write(site, "group_vars/eventstore.yml", {"eventstore_data_dir": "/srv/big", "eventstore_int_ip": f"{NET}.99"})
-    shutil.copytree(ROOT / "examples/awx/vars_plugins", site.folder / "project/vars_plugins")
-    assert "ignore" not in play(site, 0, wrap("render")).replace("ignored=0", "")
-    options = yaml.safe_load((site.folder / "eventstore-rendered/node1/database.yaml").read_text())
-    assert (options["Db"], options["ReplicationIp"]) == ("/srv/big", f"{NET}.11")
-
-
-@pytest.mark.slow  # unit/module_utils/deploy/checks/test_ignored.py
-def test_a_deployed_cluster_gets_a_warning_unless_the_variable_is_the_purpose_of_the_run(site: Site) -> None:
-    site.done("playbooks/site.yml")
-    before = site.state()
-    said = play(site, 0, wrap("site", eventstore_data_dir="/srv/big"), wrap("status", eventstore_keep_versions=9))
-    assert said.count("this run ignores your eventstore_data_dir") == 1
-    assert said.count("this run ignores your eventstore_keep_versions") == 1
-    assert changed(said)["node1"] == 0
-    said = play(site, 2, wrap("rolling_upgrade", eventstore_version="26.0.4", upgrade_accept="26.0.4"))
-    assert "eventstore_version, because" in said
-    assert site.state() == before
-
-
-PORT = {"eventstore_replication_port": 1114}
-PLAYS = {
-    "play": own(role("preflight"), role("distribution"), vars=PORT),
-    "role": own(role("distribution", **PORT)),
-    "late": own(role("preflight"), {"set_fact": PORT}, role("distribution")),
-}
-
-
-@pytest.mark.slow  # the first test
-@pytest.mark.parametrize("place", PLAYS)
-def test_the_roles_deploy_no_host_without_a_variable(site: Site, place: str) -> None:
-    assert "ignored-variable: this run ignores your eventstore_replication_port" in play(site, 2, PLAYS[place])
+def test_a_variable_that_comes_after_the_plan_is_refused(site: Site) -> None:
+    said = " ".join(play(site, 2, own(role("preflight"), {"set_fact": PORT}, role("distribution"))).split())
+    assert "planned earlier in this run, without this role's eventstore_replication_port" in said
     assert not (site.lab / "node1").exists()
 
 

@@ -7,7 +7,7 @@ import json
 
 import pytest
 
-from tests.lab_site import Site, curl, wait_for
+from tests.support.lab_site import Site, curl, wait_for
 
 NET = "127.0.214"
 STOP = ("playbooks/stop.yml", "-e", "stop_cluster=cluster1")
@@ -95,11 +95,12 @@ def test_the_configuration_gets_another_directory_only_with_data_that_were_compa
 def test_a_rescue_gets_the_code_of_a_refused_stop(site: Site) -> None:
     site.done("playbooks/stop.yml", "--limit", "node2")
     (site.folder / "hook.yml").write_text('[{"ansible.builtin.debug": {"msg": "drained"}}]')
-    roll = {"ansible.builtin.import_role": {"name": "eventstore.cluster.rolling"}}
+    plan = {"ansible.builtin.import_role": {"name": "eventstore.cluster.preflight", "tasks_from": "plan"}}
+    turn = {"ansible.builtin.import_role": {"name": "eventstore.cluster.services", "tasks_from": "with_hooks"}}
     rescue = {"ansible.builtin.debug": {"msg": "CAUGHT {{ ansible_failed_result.msg }}"}}
-    variables = {"rolling_all": "cluster1", "rolling_last_turn": True, "stop_wait": 1}
+    variables: dict[str, object] = {"services_work": "service.yml", "services_state": "restarted", "stop_wait": 1}
     variables["eventstore_turn"] = {"before": [str(site.folder / "hook.yml")]}
-    tasks = [{"block": [roll], "rescue": [rescue]}]
+    tasks = [plan, {"block": [turn], "rescue": [rescue]}]
     play = site.folder / "roll.yml"
     play.write_text(json.dumps([{"hosts": "node3", "gather_facts": False, "vars": variables, "tasks": tasks}]))
     assert "no-majority" in site.done(str(play)).partition("CAUGHT")[2]

@@ -16,12 +16,12 @@ import pytest
 import yaml
 from ansible.parsing.vault import VaultLib, VaultSecret
 
-from tests.lab_site import BIN, PLUGINS, ROOT
+from tests.support.lab_site import BIN, PLUGINS, ROOT
 
 
 def cluster(net: str, *names: str, **variables: object) -> dict[str, t.Any]:
     hosts = {name: {"eventstore_int_ip": f"127.0.{net}.{last}"} for last, name in enumerate(names, 11)}
-    return {"hosts": hosts, "vars": {"eventstore_discovery": "seeds", **variables}}
+    return {"hosts": hosts, "vars": {"eventstore_version": "3.4.0", "eventstore_discovery": "seeds", **variables}}
 
 
 A = cluster("64", "a1", "a2", "a3")

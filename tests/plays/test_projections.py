@@ -9,7 +9,7 @@ import pytest
 
 from lab.node.disk import FREE
 from lab.node.modern.projections import FAULTS, NAMES
-from tests.lab_site import HOSTS, Site, curl, wait_for
+from tests.support.lab_site import HOSTS, Site, curl, wait_for
 
 PROJECTIONS = {"RunProjections": "System", "StartStandardProjections": True}
 

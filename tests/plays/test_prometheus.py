@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.lab_site import ROOT, Site, curl, wait_for
+from tests.support.lab_site import ROOT, Site, curl, wait_for
 
 PROMETHEUS = shutil.which("prometheus")
 ADDRESS = "127.0.67.1:9090"

@@ -10,8 +10,8 @@ import uuid
 
 import pytest
 
-from tests.advice import read_advice
-from tests.lab_site import Site, append, changed, curl, lose_power, stored, wait_for
+from tests.support.advice import read_advice
+from tests.support.lab_site import Site, append, changed, curl, lose_power, stored, wait_for
 
 NET = "127.0.216"
 PROMOTE, CONFIRMED = "playbooks/promote.yml", ("-e", "stop_cluster=cluster1")

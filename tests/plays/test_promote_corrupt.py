@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from tests.doubles import corruption
-from tests.lab_site import HOSTS, Site, append, changed, lose_power, stored, wait_for
+from tests.support.lab_site import HOSTS, Site, append, changed, lose_power, stored, wait_for
 
 NET, SECOND = "127.0.245", ("node4", "node5", "node6")
 FAILOVER = ("playbooks/promote.yml", "-e", f"lost={','.join(HOSTS)} fence=network stop_cluster=cluster1")

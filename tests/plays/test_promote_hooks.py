@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.lab_site import Site
+from tests.support.lab_site import Site
 
 
 @pytest.mark.slow

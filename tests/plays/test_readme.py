@@ -6,7 +6,6 @@ ansible-galaxy clones the repository, so it installs the last commit, without ch
 
 from __future__ import annotations
 
-import hashlib
 import os
 import re
 import shlex
@@ -27,7 +26,7 @@ README = (ROOT / "README.md").read_text(encoding="utf-8")
 
 def find_commands(program: str) -> list[list[str]]:
     """Return README's command lines that run a program, without their comments."""
-    return [shlex.split(line, comments=True) for line in re.findall(rf"^    ({program} .*)$", README, re.MULTILINE)]
+    return [shlex.split(line, comments=True) for line in re.findall(rf"^({program} .*)$", README, re.MULTILINE)]
 
 
 def run(command: list[str], directory: Path) -> subprocess.CompletedProcess[str]:
@@ -56,8 +55,8 @@ def succeed(command: list[str], directory: Path) -> None:
 
 
 def test_the_collection_installs_and_its_playbooks_work_from_another_directory(tmp_path: Path) -> None:
-    (inventory,) = re.findall(r"```yaml\n(.*?)```", README, re.DOTALL)
-    (tmp_path / "hosts.yml").write_text(inventory.replace("sha256:…", f"sha256:{hashlib.sha256().hexdigest()}"))
+    (inventory,) = re.findall(r"```yaml\n(eventstore:\n.*?)```", README, re.DOTALL)
+    (tmp_path / "hosts.yml").write_text(inventory)
     render = ["ansible-playbook", "eventstore.cluster.render", "-i", "hosts.yml"]
     assert "could not be found" in run(render, tmp_path).stderr
 
@@ -67,14 +66,14 @@ def test_the_collection_installs_and_its_playbooks_work_from_another_directory(t
 
     # README's machines do not exist, so its playbooks are only loaded. render connects to no machine.
     playbooks = {command[1]: command for command in find_commands("ansible-playbook") if ".cluster." in command[1]}
-    assert {name.rpartition(".")[2] for name in playbooks} == {"site", "adopt", "upgrade_plan", "rolling_upgrade"}
+    assert {name.rpartition(".")[2] for name in playbooks} == {"site", "rolling_upgrade"}
     for command in playbooks.values():
         succeed([*command, "--syntax-check"], tmp_path)
     succeed(render, tmp_path)
     options = yaml.safe_load((tmp_path / "eventstore-rendered/es2/database.yaml").read_text())
-    assert (options["ClusterSize"], options["IntIp"]) == (3, "192.168.1.12")
-    manager = yaml.safe_load((tmp_path / "eventstore-rendered/es2/manager.yaml").read_text())
-    assert manager["ClusterDns"] == "orders.example.net"
+    assert (options["ClusterSize"], options["ReplicationIp"]) == (3, "192.168.1.12")
+    assert options["CertificateFile"]
+    assert not options.get("Insecure")
 
 
 def test_a_story_finds_each_kind_of_warning() -> None:

@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from tests.lab_site import HOSTS, Site, changed, has_full_cluster, lose_power
+from tests.support.lab_site import HOSTS, Site, changed, has_full_cluster, lose_power
 
 REMOVE_DATA = ("-e", "database_remove_data=cluster1")
 

@@ -13,7 +13,7 @@ import pytest
 import yaml
 
 from tests.doubles import corruption
-from tests.lab_site import (
+from tests.support.lab_site import (
     HOSTS,
     Site,
     append,
@@ -68,7 +68,7 @@ def change_event(db: Path) -> str:
     return corruption.flip(db / FIRST, (db / FIRST).read_bytes().index(b"MARKER"))
 
 
-@pytest.mark.slow  # test_destructive.py plays a repair, and tests/simulation has the kills and corruptions
+@pytest.mark.slow  # test_destructive.py plays a repair, and tests/faults/simulation has the kills and corruptions
 def test_one_chunk_of_a_running_node_is_replaced(site: Site) -> None:
     event, db = write_event(site), site.lab / "node2/data"
     change_event(db)
@@ -80,6 +80,18 @@ def test_one_chunk_of_a_running_node_is_replaced(site: Site) -> None:
     ending = said.partition("PLAY [Show the cluster]")[2].rpartition("checked for corruption on")[2]
     assert f"node2/database: repaired {FIRST}: replaced from node" in ending
     assert f"the original files are in {original.parent}. " in ending
+    require_intact(site, event)
+
+
+@pytest.mark.slow  # unit/plugin_utils/steps/test_backup_steps.py
+def test_a_backup_passes_over_a_corrupt_node(site: Site) -> None:
+    where = ("-e", f"eventstore_backup_dir={site.folder}/passed-over")
+    event, dry = write_event(site), site.done("playbooks/backup.yml", *where, "--check")
+    (first,) = re.findall(r"(node.)/database: a backup would copy", dry)
+    change_event(site.lab / first / "data")
+    (copied,) = re.findall(r"(node.)/database: backup up to position", site.done("playbooks/backup.yml", *where))
+    assert copied != first
+    site.done(REPAIR, "--limit", first)
     require_intact(site, event)
 
 
@@ -166,7 +178,7 @@ def test_a_repaired_node_that_falls_silent_decides_the_exit_code(site: Site, *, 
     require_intact(site, event)
 
 
-@pytest.mark.slow  # unit/action/test_es_repair_action.py
+@pytest.mark.slow  # unit/plugin_utils/steps/test_repair_steps.py
 def test_a_single_node_is_repaired_from_its_backup_once_the_outage_is_accepted(tmp_path: Path) -> None:
     environment = {"LAB_CHUNK_BYTES": "4096", "EVENTSTORE_ENABLE_ATOM_PUB_OVER_HTTP": "true"}
     backups = str(tmp_path / "backups")

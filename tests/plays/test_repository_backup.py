@@ -9,7 +9,7 @@ import typing as t
 import pytest
 
 from tests.doubles.backup_repository import needs_rclone
-from tests.lab_site import Site
+from tests.support.lab_site import Site
 
 if t.TYPE_CHECKING:
     from pathlib import Path

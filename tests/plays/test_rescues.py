@@ -14,7 +14,7 @@ ROOT = Path(__file__).parents[2]
 
 
 def test_a_host_that_has_not_failed_passes_on_the_failure_of_another(tmp_path: Path) -> None:
-    rescue = {"include_role": {"name": "eventstore.cluster.services", "tasks_from": "pass_failure_on.yml"}}
+    rescue = {"eventstore.cluster.es_step": {"run": "turn.pass_on"}}
     turn = {"name": "Take a turn", "fail": {"msg": "no"}, "when": "inventory_hostname == 'one'"}
     tasks = [{"block": [turn, {"debug": {}}], "rescue": [rescue]}]
     play = tmp_path / "play.yml"

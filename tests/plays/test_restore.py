@@ -12,7 +12,7 @@ import uuid
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from tests.lab_site import HOSTS, Site, append, has_full_cluster, kill_controller, stored, wait_for
+from tests.support.lab_site import HOSTS, Site, append, has_full_cluster, kill_controller, stored, wait_for
 
 RESTORE = "playbooks/restore.yml"
 

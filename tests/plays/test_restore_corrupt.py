@@ -11,10 +11,10 @@ from datetime import datetime, timezone
 
 import pytest
 
-from tests.lab_site import HOSTS, Site, stored
 from tests.plays import test_repair
 from tests.plays.test_repair import FIRST, change_event, require_intact, write_event
 from tests.plays.test_restore import RESTORE, back_up
+from tests.support.lab_site import HOSTS, Site, stored
 
 pytestmark = pytest.mark.slow  # unit/module_utils/recovery/restore
 site = test_repair.site

@@ -21,9 +21,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import peers, permission
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.lease import LeaseClient
-from tests.lab_site import HOSTS, Site, changed, curl, has_full_cluster, wait_for
 from tests.plays.roll_output import check_length
-from tests.watcher import Watcher, Writer
+from tests.support.lab_site import HOSTS, Site, changed, curl, has_full_cluster, wait_for
+from tests.support.watcher import Watcher, Writer
 
 RESTART = """
     - name: Restart
@@ -96,7 +96,7 @@ def check_lines(lines: list[str], cluster: Site, elections: int) -> None:
     turn = re.compile(rf"(node\d): {cluster.service} {took}")
     turns = [found for line in lines if (found := turn.match(line))]
     assert sorted(found[1] for found in turns) == list(HOSTS), text
-    head = next(index for index, line in enumerate(lines) if "stop to caught up" in line)
+    head = next(index for index, line in enumerate(lines) if "what else happened" in line)
     for row, found in zip(lines[head + 1 :], turns):
         assert re.search(rf"\b{found[1]} +{found[2]} s +{found[3]} +node\d/", row), row
     if cluster.has_managers:  # later leaders hand over before their turn
@@ -105,7 +105,7 @@ def check_lines(lines: list[str], cluster: Site, elections: int) -> None:
     assert re.search(
         r"3 restarts in \d+ s; (gossip showed no quorum for .* s; )?whether clients could write was not measured", text
     )
-    assert re.search("cluster1: restarted( as needed)? on node1, node2, node3", text)
+    assert re.search("cluster1: restarted(, where that was needed,)? on node1, node2, node3", text)
 
 
 @pytest.mark.slow  # test_operations.py: a turn that fails ends the roll with a bundle
@@ -151,7 +151,7 @@ def test_what_waits_for_no_restart_is_left_alone_and_a_machine_that_is_done_too(
 
 
 def test_stop_stops_one_and_refuses_the_others(cluster: Site) -> None:
-    """The worst keywords of all; tests/rolling has the others."""
+    """The worst keywords of all; tests/plays/rolling has the others."""
     with Watcher(cluster.nodes) as watcher:
         play = write(cluster, "stop", "strategy: free\nignore_errors: true", STOP)
         done = cluster.play(play, "-f", "50", "-e", "stop_wait=2")

@@ -15,9 +15,9 @@ import typing as t
 import psutil
 import pytest
 
-from tests.lab_site import Site, changed, has_full_cluster, wait_for
 from tests.plays.test_rolling import PAUSED, RESTART, write
-from tests.watcher import Watcher
+from tests.support.lab_site import Site, changed, has_full_cluster, wait_for
+from tests.support.watcher import Watcher
 
 # The usual case: service/test_claim.py, unit/module_utils/service/stopping/test_permission.py.
 pytestmark = [pytest.mark.slow, pytest.mark.parametrize("cluster", ["modern"], indirect=True)]

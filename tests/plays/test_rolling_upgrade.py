@@ -10,8 +10,8 @@ import zipfile
 
 import pytest
 
-from tests.lab_site import Site, changed, curl, has_full_cluster, wait_for
-from tests.watcher import Watcher, Writer
+from tests.support.lab_site import Site, changed, curl, has_full_cluster, wait_for
+from tests.support.watcher import Watcher, Writer
 
 NET = "127.0.98"
 HOSTS = ("node1", "node2", "node3")
@@ -77,7 +77,7 @@ ONE_MODE = pytest.mark.parametrize("site", ["managers"], indirect=True)
     ("arguments", "status", "words"),
     [
         (("--check", *TO), 0, PLANNED),
-        (TO, 2, [*PLANNED, "what cannot be undone after it (1)", f"-e upgrade_accept={NEW}"]),
+        (TO, 2, [*PLANNED, "makes changes that cannot be undone", f"-e upgrade_accept={NEW}"]),
         ((*ACCEPT, "--limit", "node1"), 2, ["node2, node3 would be left out"]),
         (("-e", "eventstore_version=3.9.4"), 2, ["3.9.4 would be a downgrade"]),
         (("-e", "eventstore_version=5.0.11"), 2, ["is 2 upgrades away", "Set eventstore_version to 4.1.4 first"]),

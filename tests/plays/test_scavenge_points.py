@@ -9,7 +9,7 @@ import shutil
 
 import pytest
 
-from tests.lab_site import HOSTS, Site
+from tests.support.lab_site import HOSTS, Site
 
 
 @pytest.mark.skipif(bool(os.environ.get("ARCHIVE")), reason="reads the stand-in's lines of scavenge points")

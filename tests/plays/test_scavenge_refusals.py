@@ -6,9 +6,9 @@ from __future__ import annotations
 import pytest
 
 from tests.doubles import corruption
-from tests.lab_site import lose_power
 from tests.plays import test_destructive
 from tests.plays.test_destructive import Orders
+from tests.support.lab_site import lose_power
 
 orders = test_destructive.orders
 pytestmark = [pytest.mark.slow, pytest.mark.parametrize("cluster", ["modern"], indirect=True)]

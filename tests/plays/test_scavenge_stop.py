@@ -8,7 +8,7 @@ import typing as t
 
 import pytest
 
-from tests.lab_site import Site, curl, wait_for
+from tests.support.lab_site import Site, curl, wait_for
 
 if t.TYPE_CHECKING:
     from pathlib import Path

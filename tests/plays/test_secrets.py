@@ -11,7 +11,7 @@ import typing as t
 import psutil
 import pytest
 
-from tests.lab_site import Site
+from tests.support.lab_site import Site
 
 NET = "127.0.93"
 # No other test may use this prefix: the command lines of parallel tests are seen too.

@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 
 from tests.integration.admin.test_users import playbook
-from tests.lab_site import append, curl, stored
 from tests.plays.migration import provide_group
+from tests.support.lab_site import append, curl, stored
 
 OLD, NEW_NODES = "127.1.94.21", [f"127.1.94.1{number}" for number in (1, 2, 3)]
 

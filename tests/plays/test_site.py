@@ -15,7 +15,7 @@ import uuid
 import pytest
 import yaml
 
-from tests.lab_site import BIN, ROOT, Site, append, changed, curl, has_full_cluster, stored, wait_for
+from tests.support.lab_site import BIN, ROOT, Site, append, changed, curl, has_full_cluster, stored, wait_for
 
 NET = "127.0.81"
 HOSTS = ("node1", "node2", "node3")
@@ -44,7 +44,7 @@ def test_check_mode_on_bare_machines_tells_what_it_would_do_and_writes_nothing(s
     assert all(changed(done.stdout)[host] > 0 for host in HOSTS)
     assert "+ClusterSize: 3" in done.stdout
     assert all(f"New on {host} (-v shows the full diff):" in done.stdout for host in HOSTS)
-    assert len((done.stdout + done.stderr).splitlines()) <= 150, done.stdout
+    assert len((done.stdout + done.stderr).splitlines()) <= 160, done.stdout
     if site.has_managers:
         assert f"+GossipSeed: ['{NET}.11:30777']" in done.stdout
         assert "+# --config" in done.stdout

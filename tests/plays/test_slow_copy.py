@@ -9,7 +9,7 @@ import uuid
 
 import pytest
 
-from tests.lab_site import Site, append, curl, has_full_cluster, lose_power, stored, wait_for
+from tests.support.lab_site import Site, append, curl, has_full_cluster, lose_power, stored, wait_for
 
 pytestmark = (
     pytest.mark.slow

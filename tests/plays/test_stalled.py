@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.lab_site import HOSTS, Site, append, stored
+from tests.support.lab_site import HOSTS, Site, append, stored
 
 pytestmark = pytest.mark.slow
 

@@ -9,8 +9,8 @@ import uuid
 
 import pytest
 
-from tests.lab_site import HOSTS, Site, append, curl, has_full_cluster, lose_power, stored, wait_for
 from tests.plays.test_going_back import export_times
+from tests.support.lab_site import HOSTS, Site, append, curl, has_full_cluster, lose_power, stored, wait_for
 
 NET = "127.0.215"
 PROMOTE = "promote -e lost=node1,node2,node3 -e stop_cluster=cluster1"

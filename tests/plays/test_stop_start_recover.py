@@ -8,8 +8,8 @@ import uuid
 
 import pytest
 
-from tests.lab_site import HOSTS, Site, append, changed, has_full_cluster, lose_power, stored, wait_for
-from tests.watcher import Watcher
+from tests.support.lab_site import HOSTS, Site, append, changed, has_full_cluster, lose_power, stored, wait_for
+from tests.support.watcher import Watcher
 
 STOP = ("playbooks/stop.yml", "-e", "stop_cluster=cluster1")
 RECOVER = "playbooks/recover.yml"

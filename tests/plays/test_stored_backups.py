@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.lab_site import ROOT, Site, as_needed
+from tests.support.lab_site import ROOT, Site, as_needed
 
 STORED = sorted(ROOT.glob("tests/unit/promises/stored/*/backup"))
 ATOM = "Accept: application/vnd.eventstore.atom+json"

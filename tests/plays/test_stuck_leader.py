@@ -15,6 +15,7 @@ from tests.plays.test_promises import run_play
 
 HOSTS = {f"es{number}": f"127.0.148.{number}" for number in (1, 2, 3)}
 STUCK = dict(zip(HOSTS.values(), ("Leader at=9 chaser=8", "Follower at=8", "Follower at=8")))
+LAGGING = dict(zip(HOSTS.values(), ("Leader at=9", "Follower at=9", "Follower at=8")))
 HEALTHY = dict(zip(HOSTS.values(), ("Leader", "Follower", "Follower")))
 
 
@@ -23,6 +24,7 @@ HEALTHY = dict(zip(HOSTS.values(), ("Leader", "Follower", "Follower")))
     [
         (STUCK, "all", "has a leader and can lose 1 of its nodes although their logs stand still"),
         (STUCK, "es1", ""),
+        (LAGGING, "es2", "this play would stop 1: es2. Not in sync: es3. Nothing was stopped"),
         (HEALTHY, "es1,es2", "has quorum and can lose 1 of its nodes in sync, but this play would stop 2"),
     ],
 )

@@ -12,9 +12,9 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import NOTES
-from tests.lab_site import BIN, PLUGINS, ROOT, Site, changed
+from tests.support.lab_site import BIN, PLUGINS, ROOT, Site, changed
 
-STATUS, AGAIN, IDLE = 31, 32, 53  # a roll: test_rolling.py
+STATUS, AGAIN, IDLE = 31, 96, 59  # a roll: test_rolling.py
 
 
 def play(site: Site, playbook: str, *arguments: str) -> list[str]:
@@ -89,7 +89,7 @@ class CallbackModule(CallbackBase):
 
 def test_a_program_that_reads_json_from_stdout_gets_no_line_beside_it(tmp_path: Path) -> None:
     (tmp_path / "json_at_the_end.py").write_text(JSON_CALLBACK)
-    task = {"eventstore.cluster.es_report": {"outcome": ["orders: all is well"]}}
+    task = {"eventstore.cluster.es_step": {"run": "report.tell", "lines": ["orders: all is well"]}}
     (tmp_path / "play.yml").write_text(json.dumps([{"hosts": "localhost", "gather_facts": False, "tasks": [task]}]))
     done = subprocess.run(
         [str(BIN / "ansible-playbook"), "play.yml", "-i", "localhost,"],

@@ -147,6 +147,7 @@ def test_module_defaults_reach_the_modules_that_a_role_runs(operator: Operator) 
     folder = operator.folder / "config"
     folder.mkdir()
     role = {"ansible.builtin.import_role": {"name": "eventstore.cluster.services", "tasks_from": "write"}}
+    role["vars"] = {"services_suffix": ".next"}  # else the checks would refuse the ports of the scripted nodes
     defaults = {
         "eventstore.cluster.es_config": {"mode": "0600", "header": "Managed by {{ 'Ansible' }}", "owner": "{{ omit }}"}
     }
@@ -155,5 +156,5 @@ def test_module_defaults_reach_the_modules_that_a_role_runs(operator: Operator) 
     there = "{{ hostvars['es2.example.test'].folder }}"
     status, said = operator.play(play, eventstore_config_dir=there, eventstore_service_provider="process")
     assert status == 0, said
-    assert (folder / "database.yaml").stat().st_mode & 0o777 == 0o600
-    assert (folder / "database.yaml").read_text().startswith("# Managed by Ansible\n")
+    assert (folder / "database.yaml.next").stat().st_mode & 0o777 == 0o600
+    assert (folder / "database.yaml.next").read_text().startswith("# Managed by Ansible\n")

@@ -12,7 +12,7 @@ import typing as t
 
 import pytest
 
-from tests.lab_site import Site, curl, has_full_cluster, wait_for
+from tests.support.lab_site import Site, curl, has_full_cluster, wait_for
 
 NET, OUTSIDE = "127.0.88", "127.0.89"
 TRANSLATED = {

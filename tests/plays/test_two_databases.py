@@ -9,10 +9,10 @@ import uuid
 
 import pytest
 
-from tests.advice import Command, read_advice
 from tests.doubles.database import Database
-from tests.lab_site import HOSTS, Site, append, has_full_cluster, lose_power, stored, wait_for
 from tests.plays.test_empty_nodes import SITE, out_of_reach, renew
+from tests.support.advice import Command, read_advice
+from tests.support.lab_site import HOSTS, Site, append, has_full_cluster, lose_power, stored, wait_for
 
 START = "playbooks/start.yml"
 OLD = "cluster1: one on node1/database (log up to"

@@ -16,8 +16,8 @@ import yaml
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from tests.doubles.repositories import Apt
-from tests.lab_site import Site, changed, curl, has_full_cluster, wait_for
-from tests.watcher import Watcher, Writer
+from tests.support.lab_site import Site, changed, curl, has_full_cluster, wait_for
+from tests.support.watcher import Watcher, Writer
 
 NET = "127.0.97"
 HOSTS = ("node1", "node2", "node3")

@@ -10,8 +10,8 @@ import uuid
 
 import pytest
 
-from tests.lab_site import Site, append, changed, curl, has_full_cluster
 from tests.plays.test_finished_upgrades import OPTIONS, make_authority
+from tests.support.lab_site import Site, append, changed, curl, has_full_cluster
 
 NET = "127.0.95"
 NODES = [f"{NET}.{last}:2113" for last in (11, 12, 13)]

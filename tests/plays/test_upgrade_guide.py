@@ -15,21 +15,20 @@ import pytest
 import yaml
 
 from lab.node.modern.projections import FAULTS
-from tests import releases
-from tests.advice import read_advice
-from tests.lab_site import HOSTS, ROOT, Site, append, changed, curl, kill_controller, lose_power, stored
+from tests.support import releases
+from tests.support.advice import read_advice
+from tests.support.lab_site import HOSTS, ROOT, Site, append, changed, curl, kill_controller, lose_power, stored
 
 OLD, NEW = "24.10.14", "26.0.4"
 UPGRADE, ACCEPT = "playbooks/rolling_upgrade.yml", ("-e", f"upgrade_accept={NEW}")
-GUIDE = (ROOT / "docs/docsite/rst/guide_upgrade.rst").read_text(encoding="utf-8")
+GUIDE = (ROOT / "docs/docsite/rst/upgrade.rst").read_text(encoding="utf-8")
 WALK = GUIDE[GUIDE.index("\nRolling upgrade\n") : GUIDE.index("\nFull stop upgrade\n")]
-REBUILD = WALK[WALK.index("\nRebuilding the indexes\n") : WALK.index("\nIf a host fails\n")]  # for earlier upgrades
-COMMANDS = re.findall(r"\$ ansible-playbook (.*)", WALK.replace(REBUILD, ""))
+COMMANDS = re.findall(r"\$ ansible-playbook (.*)", WALK)
 BACK_UP, CLONE, STATUS, DRY_RUN, PAUSE, FINISH, GO_BACK, TRY_RESTORE, STOP, RESTORE = COMMANDS
 PASSWORD = "of-the-test"  # noqa: S105
 LOGIN = ("-k", "-u", f"admin:{PASSWORD}")
 
-# The decisions: unit/action/test_es_upgrade_action.py
+# The decisions: unit/plugin_utils/steps/test_upgrade_runs.py
 pytestmark = pytest.mark.slow
 Deploy = t.Callable[..., Site]
 
@@ -129,7 +128,7 @@ def test_a_run_that_is_killed_at_each_step_is_finished_by_the_next(deploy: Deplo
     site.change(eventstore_version=NEW)
     event = write(site)
     for words in (
-        "Wait for the cluster, and show it",  # the first task after the note
+        "Find the leader and record",  # the first task after the note
         "is the leader in place of",
         "projections have passed",
         "Remove the note",

@@ -7,7 +7,7 @@ import signal
 
 import pytest
 
-from tests.lab_site import Site, changed, wait_for
+from tests.support.lab_site import Site, changed, wait_for
 
 
 def said(site: Site, *arguments: str) -> tuple[int, str]:

@@ -13,7 +13,7 @@ STATES = {"127.0.122.1": "Slave", "127.0.122.2": "Master", "127.0.122.3": "Slave
 
 def test_the_playbook_replaces_the_default_passwords(tmp_path: Path) -> None:
     hosts = {f"node{number}": {"eventstore_int_ip": ip} for number, ip in enumerate(STATES, 1)}
-    variables = {"eventstore_cluster_mode": "nodes", "eventstore_discovery": "seeds"}
+    variables = {"eventstore_version": "3.4.0", "eventstore_cluster_mode": "nodes", "eventstore_discovery": "seeds"}
     first, more = {"eventstore_admin_password": SECRET}, {"eventstore_users": [{"name": "ops", "password": OTHER}]}
 
     def run(book: str, fails: bool = False, **given: object) -> str:
@@ -21,9 +21,10 @@ def test_the_playbook_replaces_the_default_passwords(tmp_path: Path) -> None:
         return playbook(tmp_path, f"playbooks/{book}.yml", fails=fails, eventstore=group)
 
     with Nodes(dict(STATES)) as nodes:
-        assert "Set eventstore_admin_password" in run("users", fails=True)
+        assert "eventstore_admin_password" in run("users", fails=True)
+        assert "default-password" in run("status", eventstore_admin_password="changeit")  # noqa: S106
         assert nodes.changes() == []
-        assert "default-password" in run("status")
+        assert "default-password" in run("status", fails=True)
         assert "ops: the password is still changeit" in run("users", fails=True, **first)
         assert "ops: password set" in run("users", **first, **more)
         assert "The users are as they should be" in run("users", **first, **more)

@@ -10,9 +10,9 @@ import subprocess
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import lock_directory
-from tests.advice import read_advice
-from tests.lab_site import Site, has_full_cluster, kill_controller, lose_power, stored, wait_for
 from tests.plays.test_restore import RESTORE, added, back_up
+from tests.support.advice import read_advice
+from tests.support.lab_site import Site, has_full_cluster, kill_controller, lose_power, stored, wait_for
 
 pytestmark = pytest.mark.slow  # unit/module_utils/service/running/test_lost_log.py, starting/test_holds.py
 STATUS, START = "playbooks/status.yml", "playbooks/start.yml"

@@ -6,8 +6,8 @@ from __future__ import annotations
 import psutil
 import pytest
 
-from tests.lab_site import Site, has_full_cluster, wait_for
-from tests.watcher import Watcher
+from tests.support.lab_site import Site, has_full_cluster, wait_for
+from tests.support.watcher import Watcher
 
 pytestmark = pytest.mark.slow
 NET = "127.0.106"

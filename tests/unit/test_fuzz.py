@@ -10,7 +10,7 @@ import time
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from tests.fuzz.parsers import mutated, parsers
+from tests.faults.fuzz.parsers import mutated, parsers
 
 INPUTS = int(os.environ.get("FUZZ", "60"))
 # CPU time; a loaded machine does not count. The slowest, YAML in Python, takes some 10 microseconds a character.

@@ -11,12 +11,11 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action.internal.es_preflight import _describe_unfit_python
-from ansible_collections.eventstore.cluster.plugins.filter.es_plan_for import es_plan_for
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.files.wanted import desire
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.preflight import report_missing_yaml
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.drift import find_drift
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.overview import format_node_counts
@@ -28,6 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.files impo
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import mismatches, settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import check_empty_nodes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps.planning import fit_to_playbook
 from tests.unit.module_utils.deploy.upgrade.test_refusals import RUNS, begin
 from tests.unit.playbooks.yaml_tasks import TASKS
 from tests.unit.plugin_utils.common.test_playbook_options import check
@@ -100,9 +100,9 @@ def test_a_limited_start_is_not_told_to_give_them_up_either(limit: str, has_data
 
 def test_a_host_that_the_inventory_lacks_is_suspected_and_stops_no_backup() -> None:
     made = plan_hosts("12")
-    (problem,) = es_plan_for(made, "site", ["node1"])["problems"]
+    (problem,) = fit_to_playbook(made, "site", ["node1"])["problems"]
     assert "missing from the inventory" in problem["hint"]
-    assert es_plan_for(made, "backup", ["node1"])["problems"] == []
+    assert fit_to_playbook(made, "backup", ["node1"])["problems"] == []
     members = [{"in_sync": is_up} for is_up in (True, True, False)]
     gossip: t.Any = {"members": members, "cluster_size": 2, "has_quorum": True, "can_lose": 0, "problems": []}
     assert format_node_counts(gossip).startswith("2 of 3 nodes in sync")
@@ -121,7 +121,7 @@ def test_a_variable_that_shares_a_word_with_an_option_stops_no_run() -> None:
 
 
 def test_pyyaml_is_installed_for_the_python_that_lacks_it() -> None:
-    assert "'python3.12dist(pyyaml)'" in _describe_unfit_python("/usr/bin/python3.12", "3.12.3", False).hint
+    assert "'python3.12dist(pyyaml)'" in report_missing_yaml("/usr/bin/python3.12", (3, 12)).hint
 
 
 @pytest.mark.parametrize(("mode", "is_closed"), [(0o750, True), (0o751, False)])

@@ -24,6 +24,7 @@ class Series:
     gossip_shows_versions: bool = False
     gossip_shows_tcp_port: bool = False  # also where TCP is off
     statistics_are_open: bool = True
+    streams_are_open: bool = True  # to a client without a user, as far as the ACL allows
     metrics: str = ""  # how their names begin; "" for none
     current_scavenge: bool = False
     last_scavenge: bool = False
@@ -42,6 +43,7 @@ class Series:
 
 _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
     ("22.10.0", {"gossip_shows_tcp_port": True, "current_scavenge": True}),
+    ("23.6.0", {"streams_are_open": False}),
     ("23.10.0", {"shown_as_majority": ()}),
     ("23.10.0", {"gossip_shows_versions": True, "statistics_are_open": False, "metrics": "eventstore"}),
     (

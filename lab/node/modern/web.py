@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common import s
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.server import Request, Response
+from lab.node.access import is_permitted
 from lab.node.appends import Appends
 from lab.node.disk import drive
 from lab.node.modern import licences
@@ -115,8 +116,9 @@ class ModernWeb:
         if named["EnableAtomPubOverHttp"]:
             groups = r"\$persistentSubscriptionConfig/head"
             yield Route("GET", f"/streams/{groups}", ADMIN, self._subscriptions.show_configuration)
-            yield Route("GET", f"/streams/(?!{groups}$).+", USER, self._appends.read, (JSON, TEXT, ATOM))
-            yield Route("POST", "/streams/.+", USER, self._appends.write, (JSON, TEXT))
+            access = OPEN if series.streams_are_open or named.get("AllowAnonymousStreamAccess") else USER
+            yield Route("GET", f"/streams/(?!{groups}$).+", access, self._appends.read, (JSON, TEXT, ATOM))
+            yield Route("POST", "/streams/.+", access, self._appends.write, (JSON, TEXT))
 
     def _administration(self) -> t.Iterator[Route]:
         both = (JSON, TEXT)
@@ -151,6 +153,8 @@ class ModernWeb:
         if not _accepts(request, route.kinds):
             return Response(406)
         if not _may(asking, route.access):
+            return Response(401)
+        if request.path.startswith("/streams/") and not is_permitted(self._node.streams, request, asking):
             return Response(401)
         return await route.answer(request)
 

@@ -21,7 +21,7 @@ _SIZE = re.compile(rf"({_NUMBER}) *(b|[kmgt]i?b?)?(?:/s)?", re.ASCII | re.IGNORE
 _BITS = re.compile(r"[KMGT]i?b")
 
 
-def read_duration(value: object, unit: str = "s") -> float | None:
+def read_duration(value: object, unit: str = "s") -> int | float | None:
     """Return a duration such as 10, "10 s" or "1h 30min" as a number of ``unit``; None for any other value.
 
     A number alone is in ``unit`` already. A whole result is an int. M is refused, because systemd reads it as months.
@@ -39,7 +39,7 @@ def read_duration(value: object, unit: str = "s") -> float | None:
     return _simplify(seconds / _SECONDS[unit])
 
 
-def read_size(value: object, unit: str = "B") -> float | None:
+def read_size(value: object, unit: str = "B") -> int | float | None:
     """Return a size or rate such as "512k" or "50 MiB/s" as a number of ``unit``; None for any other value.
 
     A number alone is in ``unit`` already. A whole result is an int. Every prefix is a power of 1024, as in rclone.

@@ -129,16 +129,15 @@ def collect_secrets(
 
 def collect_task_secrets(arguments: t.Mapping[str, t.Any]) -> set[str]:
     """Collect the secrets for servers from the arguments of a task, including its ``files`` and ``nodes``."""
-    parts = [arguments, *(arguments.get("files") or ()), *(arguments.get("nodes") or ())]
-    return set().union(
-        *(
-            collect_secrets(
-                options=part.get("options"), environment=part.get("environment"), command=part.get("arguments") or ()
-            )
-            for part in parts
-            if isinstance(part, dict)
-        )
-    )
+    found: set[str] = set()
+    for node in arguments.get("nodes") or ():
+        if isinstance(node, list):  # a line of the watchdog file
+            found |= collect_secrets(command=[*map(str, node)])
+    for part in (*(arguments.get("files") or ()), *(arguments.get("nodes") or ())):
+        if isinstance(part, dict):
+            found |= collect_task_secrets(part)
+    options, environment, command = (arguments.get(name) for name in ("options", "environment", "arguments"))
+    return found | collect_secrets(options=options, environment=environment, command=command or ())
 
 
 def find_command_secrets(command: t.Sequence[str]) -> set[str]:

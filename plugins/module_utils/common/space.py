@@ -12,6 +12,7 @@ MIB = 1024 * 1024
 CHUNK_BYTES = 256 * MIB
 _UNITS = ("KiB", "MiB", "GiB", "TiB")
 FULL, NEARLY_FULL = "disk-full", "disk-nearly-full"
+MAKE_ROOM = 'Free space there, or make the disk larger. See "A data disk is full" in the manual'
 
 
 def check_free_space(free: int, place: str, nodes: int = 1) -> Problem | None:
@@ -27,7 +28,7 @@ def check_free_space(free: int, place: str, nodes: int = 1) -> Problem | None:
     return Problem(
         FULL if chunks < 1 else NEARLY_FULL,
         f"{situation}: {after}",
-        'Free space there, or make the disk larger. See "A data disk is full" in the manual',
+        MAKE_ROOM,
         remedies=[
             Remedy("Or set eventstore_data_dir to a directory on a larger disk, and then", Playbook("move_data"))
         ],

@@ -71,8 +71,13 @@ def is_older_series(one: str, other: str) -> bool:
 
 
 def is_release(said: str, version: str) -> bool:
-    """Tell whether the version that a server reports is this release; 4.1.1-hotfix1 reports 4.1.1.0, too."""
+    """Tell whether the version that a server reports is this release, or of this series if it has two numbers.
+
+    4.1.1-hotfix1 reports 4.1.1.0, too.
+    """
     found, wanted = parse_release(drop_suffix(said)), parse_release(version)
+    if found and found.series == version:
+        return True
     return found is not None and wanted is not None and found[:3] == wanted[:3]
 
 

@@ -7,17 +7,18 @@ from __future__ import annotations
 import functools
 import json
 import re
+import sys
 import typing as t
 from dataclasses import dataclass
 
-from ..common.errors import ConfigError
+from ..common.errors import ConfigError, HostError
 from ..common.secret import MASK, collect_secrets, split_secrets, tells_of_secret
 from . import file_text
 from .options import LDAP_SECTION, Value
 
 try:
     import yaml
-except ImportError:  # argspec.require_yaml tells the user
+except ImportError:  # require_yaml tells the user
     HAS_YAML = False
 else:
     HAS_YAML = True
@@ -156,8 +157,15 @@ def _define_loader() -> type[yaml.SafeLoader]:
     return Loader
 
 
+def require_yaml() -> None:
+    if not HAS_YAML:
+        hint = "Install it with the host's package manager, as python3-yaml or python3-pyyaml"
+        raise HostError(f"PyYAML is needed to read the configuration, but {sys.executable} lacks it", hint=hint)
+
+
 def compose(text: str, where: str) -> list[t.Any]:
     """Return the YAML node of each document, with its place in the text; ConfigError if it is not YAML."""
+    require_yaml()
     try:
         return list(yaml.compose_all(file_text.replace_kept_bytes(text), Loader=_define_loader()))
     except yaml.MarkedYAMLError as error:
@@ -243,6 +251,7 @@ def read_written(text: str, *, where: str, keyed: bool) -> Document:
 
 def _load_strings(text: str, *, is_only_document: bool = True) -> dict[t.Any, t.Any] | None:
     """Load a file with each value as the string that is written there; None if it is not a YAML mapping."""
+    require_yaml()
     try:
         roots = compose(text, "")
         data = yaml.BaseLoader("").construct_document(roots[0]) if roots else None

@@ -25,21 +25,17 @@ _WIDE_MARKS = {
 _KEPT_BYTE = re.compile("[\udc80-\udcff]")
 
 
-def decode(content: bytes) -> str:
+def decode(content: bytes, errors: str = "replace") -> str:
     """Return the text that the server reads, without a byte order mark and with its line ends as they are."""
-    return _decode(content, "replace")
+    for mark, encoding in _WIDE_MARKS.items():
+        if content.startswith(mark):
+            return content.decode(encoding, "strict" if errors == "strict" else "replace")
+    return content.decode("utf-8-sig", errors)
 
 
 def decode_for_edit(content: bytes) -> str:
     """Decode like ``decode``, but keep the bytes that are not UTF-8, so that ``encode`` writes them back."""
-    return _decode(content, "surrogateescape")
-
-
-def _decode(content: bytes, errors: str) -> str:
-    for mark, encoding in _WIDE_MARKS.items():
-        if content.startswith(mark):
-            return content.decode(encoding, "replace")
-    return content.decode("utf-8-sig", errors)
+    return decode(content, "surrogateescape")
 
 
 def encode(text: str) -> bytes:

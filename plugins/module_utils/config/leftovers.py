@@ -12,9 +12,10 @@ import re
 import typing as t
 from pathlib import Path
 
+from ..common.dry_runs import read_only
 from ..common.errors import EventStoreError
 from ..common.paths import FIRST_PASSWORDS_SUFFIX
-from . import document, file_text
+from . import cluster_secrets, document, file_text
 from .certificates import installed, sets
 
 MAX_BYTES = 1024 * 1024  # no key and no configuration file is larger
@@ -47,6 +48,7 @@ class Secrets(t.TypedDict):
     kept: list[str]
 
 
+@read_only
 def find(search: Search, *, is_windows: bool = False) -> Secrets:
     """Sort the files with secrets into those that may be deleted, and those of which the operator must be told."""
     root = Path(search["directory"])
@@ -106,7 +108,7 @@ def _has_secret(path: Path, *, is_configuration: bool) -> bool:
     try:
         if path.stat().st_size > MAX_BYTES:
             return False
-        if installed.may_have_key(path, path.read_text("ascii", "replace")):
+        if path.name == cluster_secrets.FILE or installed.may_have_key(path, path.read_text("ascii", "replace")):
             return True
         text = file_text.read(str(path)) if is_configuration else ""
         return document.mask(text) != file_text.replace_kept_bytes(text)

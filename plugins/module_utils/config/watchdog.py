@@ -13,6 +13,7 @@ import re
 import typing as t
 from dataclasses import dataclass, field
 
+from ..common import secret
 from ..common.errors import WatchdogError
 from . import layers, options
 
@@ -43,7 +44,7 @@ def parse(text: str, *, where: str = "watchdog file") -> list[Entry]:
         place = f"{where}, line {number}"
         if not line.startswith("#"):
             raise WatchdogError(
-                f"a line begins with '#' and then has the options of a node, but this one is {line!r}",
+                f"a line begins with '#' and then has the options of a node, but this one is {mask(line)!r}",
                 where=place,
                 hint="Write the line as '# --config /path/to/database.yaml'",
             )
@@ -51,6 +52,15 @@ def parse(text: str, *, where: str = "watchdog file") -> list[Entry]:
         require_expressible(arguments, where=place)
         entries.append(Entry(arguments, number))
     return entries
+
+
+def mask(text: str) -> str:
+    """Return the text of a watchdog file without the values of secret options."""
+    lines = []
+    for line in text.splitlines(keepends=True):
+        words = line.replace("#", " ", 1).split()
+        lines.append(secret.redact_secrets(line, secret.find_command_secrets(words)))
+    return "".join(lines)
 
 
 def require_expressible(arguments: t.Sequence[str], *, where: str) -> None:

@@ -4,10 +4,12 @@
 
 from __future__ import annotations
 
+import base64
 import typing as t
 from pathlib import Path
 
 from ..common.data_files import WRITER
+from ..common.dry_runs import read_only
 from ..common.errors import FormatError
 from ..host.files import state_files
 from .findings import Finding, Kind, classify_error, refuse_log
@@ -46,6 +48,17 @@ def read_checkpoint(directory: Path, name: str) -> int | None:
     if position is None:
         raise refuse_log("does not have the 8 bytes of a position", directory / name)
     return position
+
+
+@read_only
+def read_contents(directories: t.Mapping[str, str]) -> dict[str, dict[str, str]]:
+    """Return for each node, by its directory, the checkpoints that tell the end of its log, in base64 and unchecked."""
+    found: dict[str, dict[str, str]] = {node: {} for node in directories}
+    for node, directory in directories.items():
+        for name in (EPOCH, WRITER, TRUNCATE):
+            if stored := state_files.read(Path(directory, name), CHECKPOINT_BYTES + 1, follows_link=True):
+                found[node][name] = base64.b64encode(stored.content).decode()
+    return found
 
 
 def read_all(db: Path) -> Checkpoints:

@@ -7,8 +7,8 @@ any chunk, chaser.chk before writer.chk, and never with one whose ``.chk`` files
 writer.chk, or one that is missing, stops the start.
 
 What a node makes again from its log is left out: the filter of existing streams, as an old one next to a new log makes
-streams look absent; the progress of scavenges; kurrent.ddb of 25.1 and later, with the secondary indexes and the tables
-of the schema registry.
+streams look absent; the progress of scavenges; kurrent.ddb of 25.1 and later, with the secondary indexes. That file
+also has the schema registry, which the server does not rebuild. It can be copied only from a stopped node.
 """
 
 from __future__ import annotations

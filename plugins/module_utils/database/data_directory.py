@@ -56,7 +56,8 @@ INDEX_FILE = re.compile(
     rf"|(?:{INDEX_MAP}\.)?{_UUID}\.indexmap\.tmp"
     r"|streamExistenceFilter\.(?:dat|chk)|scavenging\.db(?:-wal|-shm|-journal)?"
 )
-INDEX_DIRECTORIES = ("stream-existence", "scavenging", "kontext")
+STREAM_FILTER_DIRECTORY = "stream-existence"
+INDEX_DIRECTORIES = (STREAM_FILTER_DIRECTORY, "scavenging", "kontext")
 INDEX_DIRECTORY = re.compile("|".join(INDEX_DIRECTORIES))
 # Beside the log: the state of the Kontrol Plane, which must never be resumed with another log, and DuckDB's overflow.
 LOG_DIRECTORY = re.compile(r"kontroller(?:-retired-[\dTZ_:.-]+)?|kurrent\.ddb\.tmp")

@@ -18,7 +18,7 @@ from pathlib import Path
 
 from ..common.errors import CorruptionError, ServiceError, blame_file, is_damage
 from ..host import procfs
-from ..host.files import atomic, directories, state_files
+from ..host.files import atomic, directories, locks, state_files
 from . import contents, gate
 from .data_directory import ASIDE, COPY
 from .integrity.verifying_read import Checksums, ServerChecksum, read_open_file
@@ -422,11 +422,8 @@ def is_lost(error: OSError) -> bool:
 @contextlib.contextmanager
 def lock_directory(directory: Path, refused: str) -> t.Iterator[None]:
     """Lock a directory; raise ServiceError with the text ``refused`` if another run holds the lock."""
-    descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     try:
-        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        yield
+        with locks.lock(directory, fcntl.LOCK_EX | fcntl.LOCK_NB):
+            yield
     except BlockingIOError:
         raise ServiceError(refused, where=str(directory), hint="Wait until the other run has finished") from None
-    finally:
-        os.close(descriptor)

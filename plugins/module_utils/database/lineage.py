@@ -244,7 +244,7 @@ class Lineage:
 
     @classmethod
     def of_facts(cls, facts: LineageFacts, history: History = UNKNOWN_HISTORY) -> Lineage:
-        """Read the description that a module has returned. That of an older release has no ``start`` or ``gaps``."""
+        """Read the description that a module has returned."""
         gaps = facts.get("gaps", {})
         epochs = []
         for epoch_id, position in facts["epochs"].items():

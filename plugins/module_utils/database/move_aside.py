@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import calendar
 import contextlib
 import os
 import time
@@ -13,6 +12,7 @@ from pathlib import Path
 
 from ..common.data_files import WRITER
 from ..common.errors import ServiceError
+from ..common.times import format_stamp, parse_stamp
 from . import data_directory
 from .data_directory import ASIDE, DataDirectory
 from .disk import LOCAL, Disk
@@ -26,7 +26,6 @@ Stays = t.Callable[[str, str], bool]
 # and the one that has failed the last verification.
 LAST_SENT, LAST_PROOF, FAILED_PROOF = (f"{data_directory.NOTES}{name}" for name in ("sent", "proof", "proof-failed"))
 BACKUP_NOTES = (data_directory.LAST_BACKUP, LAST_SENT, LAST_PROOF, FAILED_PROOF)
-_TIME = "%Y%m%dT%H%M%SZ"
 BUSY = "another restore of this node is in progress"
 
 
@@ -65,7 +64,7 @@ def look(data_dirs: DataDirectories, disk: Disk) -> None:
 
 def now() -> str:
     """Return the present time in UTC, as the names of backups and restores have it."""
-    return format_time(time.time())
+    return format_stamp(time.time())
 
 
 def make_tag(db: Path, *earlier: str) -> str:
@@ -77,13 +76,8 @@ def make_tag(db: Path, *earlier: str) -> str:
     present = [path.name for path in DataDirectory(db).list_set_aside(includes_links=True)]
     for name in (*earlier, *present):
         with contextlib.suppress(ValueError):  # renamed by an operator
-            tags.append(format_time(calendar.timegm(time.strptime(name.removeprefix(ASIDE), _TIME)) + 1))
+            tags.append(format_stamp(parse_stamp(name.removeprefix(ASIDE)).timestamp() + 1))
     return max(tags)
-
-
-def format_time(moment: float) -> str:
-    """Format a Unix time as the names of backups and restores have it."""
-    return time.strftime(_TIME, time.gmtime(moment))
 
 
 def clear(data_dirs: DataDirectories, subdirectory: str, stays: Stays, disk: Disk) -> None:

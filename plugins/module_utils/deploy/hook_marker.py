@@ -3,7 +3,7 @@
 """The file that a host has from before its ``before`` hooks until its ``after`` hooks have succeeded.
 
 It is on the host, because the next run can come from another controller. Its one line names the run that wrote it.
-From 2.8.0 on, a colon and a JSON object follow. Release 2.7.0 ignores whatever follows a colon after the run's name.
+A colon and a JSON object follow, except in a file of release 2.7.0.
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ import json
 import os
 import typing as t
 
+from ..common.dry_runs import read_only
 from ..common.paths import join
 from ..host.files import atomic
 
@@ -55,6 +56,7 @@ def encode(marker: Marker) -> bytes:
     return f"{marker.owner}:{json.dumps(details)}\n".encode()
 
 
+@read_only
 def read(path: str) -> Marker | None:
     """Return the marker; None if there is none."""
     text = atomic.read_text(path, lambda content: content.decode(errors="replace"))

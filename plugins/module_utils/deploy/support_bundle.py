@@ -8,13 +8,18 @@ So the values that are secret in files and processes are left out everywhere.
 
 from __future__ import annotations
 
+import base64
 import contextlib
+import gzip
+import io
 import os
 import re
+import tarfile
 import typing as t
 from datetime import datetime
 from pathlib import Path
 
+from ..common.dry_runs import read_only
 from ..common.errors import ConfigError
 from ..common.secret import MASK, collect_secrets, mask_task_arguments
 from ..config import document, file_text
@@ -48,6 +53,36 @@ class Span(t.NamedTuple):
 
     since: float
     until: float
+
+
+class Sources(t.NamedTuple):
+    """The directories of a host's ``logs`` and ``data``, its configuration ``files``, and its ``services``."""
+
+    logs: list[str]
+    data: list[str]
+    files: list[str]
+    services: list[str]
+
+
+@read_only
+def pack(sources: Sources, span: Span, budget: int, *, everything: bool) -> str:
+    """Return the logs of a time span as a compressed tar file in Base64. ``everything``: not only the logs."""
+    found = [collect_logs(sources.logs, span, budget)]
+    if everything:
+        found += [
+            collect_configuration(sources.files),
+            collect_machine([*sources.data, *sources.logs], sources.files),
+            collect_journal(sources.services, span, budget),
+        ]
+    hidden, target = secrets(sources.files), io.BytesIO()
+    with gzip.open(target, "wb") as packed, tarfile.open(fileobj=packed, mode="w") as archive:
+        for files in found:
+            for name, text in files:
+                data = mask_values(text, hidden)
+                member = tarfile.TarInfo(name.lstrip("/"))
+                member.size = len(data)
+                archive.addfile(member, io.BytesIO(data))
+    return base64.b64encode(target.getvalue()).decode()
 
 
 def read_span(since: str, until: str, now: datetime) -> Span:
@@ -173,12 +208,12 @@ def secrets(paths: t.Collection[str]) -> set[bytes]:
 
 
 def mask_plan(value: t.Any) -> t.Any:
-    """A plan without its secrets."""
+    """A plan without its secrets, and without the digests by which they could be guessed."""
     if isinstance(value, list):
         return [mask_plan(item) for item in value]
     if not isinstance(value, dict):
         return value
-    return {name: mask_plan(item) for name, item in mask_task_arguments(value).items()}
+    return {name: mask_plan(item) for name, item in mask_task_arguments(value).items() if name != "own_variables"}
 
 
 def mask_values(text: bytes, hidden: t.Iterable[bytes]) -> bytes:

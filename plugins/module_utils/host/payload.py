@@ -3,8 +3,8 @@
 """Ansible sends a module as a zip file of source code. Python compiles each file of it twice, once to learn its name.
 
 In a run that changes nothing, compiling takes longer than the work of a large module. Compiling once cuts the time
-of its imports by a third: about 0.2 s of processor time for es_machine and 0.14 s for es_preflight, on each machine
-(Python 3.11). The importer overrides one documented method.
+of its imports by a third: about 0.25 s of processor time for es_service, on each host (Python 3.11).
+The importer overrides one documented method.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ import sys
 import zipimport
 
 # Python searches for cycles after each 700 new objects. Parsing makes millions, and no cycles. With this many, the
-# imports of es_machine end before the first search.
+# imports of es_service end before the first search.
 OBJECTS_BETWEEN_SEARCHES = 300_000
 
 

@@ -36,7 +36,7 @@ def run(
     argv: t.Sequence[str],
     *,
     environment: t.Mapping[str, str] | None = None,
-    timeout_s: float = TIMEOUT_S,
+    timeout_s: float | None = TIMEOUT_S,
     **account: t.Any,
 ) -> tuple[int, str, str]:
     """Run a program; return its exit code, output and errors. Raise subprocess.TimeoutExpired if it takes too long.
@@ -50,11 +50,22 @@ def run(
         argv, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, **account
     ) as program:
         try:
-            output, errors = program.communicate(timeout=timeout_s)
+            output, errors = _await_exit(program) if timeout_s is None else program.communicate(timeout=timeout_s)
         except subprocess.TimeoutExpired:
             program.kill()
             raise
     return program.returncode, output.decode("utf-8", "replace"), errors.decode("utf-8", "replace")
+
+
+def _await_exit(program: Program) -> tuple[bytes, bytes]:
+    """Return the output and the errors once a program has ended, even if a daemon has inherited its pipes."""
+    while True:
+        has_ended = program.poll() is not None
+        try:
+            return program.communicate(timeout=1)
+        except subprocess.TimeoutExpired as so_far:
+            if has_ended:
+                return so_far.output or b"", so_far.stderr or b""
 
 
 def said(*argv: str, fails: bool = False, environment: t.Mapping[str, str] | None = None, **account: t.Any) -> str:

@@ -9,7 +9,7 @@ import typing as t
 
 # What the vendor has called its packages. Their scripts stop the node at each upgrade, and do not start it again.
 DATABASE = ("eventstore*", "kurrentdb*")
-Run = t.Callable[..., "tuple[int, str, str]"]  # AnsibleModule.run_command
+Run = t.Callable[..., "tuple[int, str, str]"]  # such as programs.run
 
 
 def program() -> str:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Reads the log of a node or a backup for an operator; this is the work of es_inspect."""
+"""Reads the log of a node or a backup for an operator, and changes nothing. An encrypted log is refused."""
 
 from __future__ import annotations
 
@@ -16,7 +16,8 @@ import zlib
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from ..common import meter
+from ..common import meter, transport
+from ..common.dry_runs import read_only
 from ..common.errors import ConfigError, EventStoreError, FormatError, Playbook, Remedy, ServiceError, Shell
 from ..common.untrusted_input import make_printable
 from ..database import data_directory, move_aside
@@ -28,13 +29,14 @@ from ..database.log.chunks import open_chunk
 from ..database.log.points import Point, parse_point
 from ..database.log.reader import format_finding, open_log
 from ..database.log.records import COMMITTED, Record
+from ..database.log.summary import Summary
 from ..host import procfs
+from ..host.files import locations
 from .backup import catalog, lookup, store
 
 if t.TYPE_CHECKING:
     from ..database.log.reader import Log
 
-Params = t.Mapping[str, t.Any]
 Send = t.Callable[[t.Union[dict[str, t.Any], bytes]], None]
 NICE = 10  # the server comes first
 LAG_BYTES = 64 * 1024 * 1024  # running nodes are looked at at different moments, so their logs differ by this much
@@ -43,71 +45,124 @@ BATCH_BYTES = 4 * 1024 * 1024
 PAGE_BYTES = 8 * 1024 * 1024  # of an export, compressed; a module's result is held in memory several times
 
 
-def read_span(params: Params) -> tuple[Point | None, Point | None]:
-    """Parse the arguments ``since`` and ``until`` into times or log positions; None for one that is not given."""
-    since, until = (
-        None if params[name] is None else parse_point(params[name], where=name, needs_zone=False)
-        for name in ("since", "until")
-    )
-    return since, until
+class Request(t.NamedTuple):
+    """What to read: the newest log in ``data``, or its data that were put ``aside``, or a ``backup`` in ``path``.
+
+    ``since``, ``until``: a time, a duration or a position. ``show``: one of ``messages.PARTS``. ``exports``: the events
+    are wanted too, with their data. ``nice``: by how much the process lowers its priority.
+    """
+
+    cluster: str
+    path: str
+    data: t.Sequence[str] = ()
+    backup: str | None = None
+    aside: str | None = None
+    since: str | None = None
+    until: str | None = None
+    stream: str | None = None
+    show: str = messages.ALL
+    exports: bool = False
+    nice: int = 0
+
+    def read_span(self) -> tuple[Point | None, Point | None]:
+        """Parse ``since`` and ``until`` into times or log positions; None for one that is not given."""
+        since, until = (
+            None if text is None else parse_point(text, where=name, needs_zone=False)
+            for name, text in (("since", self.since), ("until", self.until))
+        )
+        return since, until
 
 
-def locate(params: Params) -> dict[str, t.Any]:
-    """Say which log this machine would read, with a ``rank`` that is highest on the machine with the newest one."""
-    backups, name, present = store.Store(params["path"], params["cluster"]), params["backup"], move_aside.now()
+class Condition(t.NamedTuple):
+    """The state of a log. ``end``: up to where it can be read. ``removed``: the bytes that scavenges have freed."""
+
+    end: int
+    faults: t.Sequence[str]
+    removed: int
+    is_running: bool
+
+
+class Located(t.NamedTuple):
+    """The log that a host would read, if it has one. ``rank``: sorts last on the host with the newest log.
+
+    ``backups``: the times at which the backups of the host were begun.
+    """
+
+    backups: list[str]
+    rank: list[int | str]
+    directory: str = ""
+    condition: Condition | None = None
+
+
+class Page(t.NamedTuple):
+    """A part of an export, and the log position of the ``next``. Compression keeps the events out of Ansible's logs."""
+
+    packed: str  # Base64
+    next: int
+
+    def unpack(self) -> t.Iterator[bytes]:
+        """Yield the lines, in blocks."""
+        return unpack(base64.b64decode(self.packed), zlib.decompressobj().decompress)
+
+
+class Inspected(t.NamedTuple):
+    """The summary of the log in a directory, and the first page of an export."""
+
+    directory: str
+    summary: Summary
+    page: Page | None = None
+
+
+def locate(request: Request) -> Located:
+    """Say which log this host would read, without opening it."""
+    backups = store.Store(locations.expand(request.path), request.cluster)
+    name, present = request.backup, move_aside.now()
     entries = [entry for entry in backups.all() if not entry.cut_of]
-    found: list[tuple[list[t.Any], str]]
+    found: list[tuple[list[int | str], str]]
     if name is None:
-        logs = filter(None, map(data_directory.find, _list_directories(params)))
+        logs = filter(None, map(data_directory.find, _list_directories(request)))
         found = [([data.epoch, data.log_end], data.directory) for data in logs]
     else:
         if name == lookup.LATEST:  # as for a restore
             name = lookup.find_latest(lookup.Places({}, catalog.describe(backups)), present)
         found = [([entry.time <= present, name], str(entry.path)) for entry in entries if entry.name == name]
-    located = dict(zip(("rank", "directory"), max(found))) if found else {}
-    if located and not params.get("aside"):  # an old site can have the longer log, and the later backup
-        marks = filter(None, map(read_mark, params["data"] or ()))
+    rank, directory = max(found, default=([], ""))
+    if found and not request.aside:  # an old site can have the longer log, and the later backup
+        marks = filter(None, map(read_mark, request.data))
         promotion = find_last_promotion(History.parse(mark.history) for mark in marks)
-        located["rank"] = [promotion.began if promotion else 0, *located["rank"]]
-    return {"changed": False, "backups": [entry.time for entry in entries], **located}
+        rank = [promotion.began if promotion else 0, *rank]
+    return Located([entry.time for entry in entries], rank, directory)
 
 
-class Condition(t.TypedDict):
-    """The state of a log. ``end``: up to where it can be read. ``removed``: the bytes that scavenges have freed."""
-
-    end: int
-    faults: list[str]
-    removed: int
-    is_running: bool
-
-
-def survey(params: Params) -> dict[str, t.Any]:
-    """Find the log that this machine would read, and report its length, corruption and scavenged bytes.
+@read_only
+def survey(request: Request) -> Located:
+    """Find the log that this host would read, and report its length, corruption and scavenged bytes.
 
     The controller chooses a host by these results.
     """
-    located = locate(params)
-    if "directory" not in located:
+    os.nice(request.nice)
+    located = locate(request)
+    if not located.directory:
         return located
-    is_running = bool(procfs.find_writers(located["directory"], procfs.all_pids()))
-    found = Condition(end=0, faults=[], removed=0, is_running=is_running)
+    is_running = bool(procfs.find_writers(located.directory, procfs.all_pids()))
+    end, removed = 0, 0
+    faults: list[str] = []
     try:
-        log = open_log(Path(located["directory"]), for_inspection=True)
-        found["end"] = log.end if log.truncate is None else min(log.end, log.truncate)
-        found["faults"] = log.describe_damage()
-        found["faults"] += map(format_finding, list_known(log))
-        found["removed"] = log.start
+        log = open_log(Path(located.directory), for_inspection=True)
+        end = log.end if log.truncate is None else min(log.end, log.truncate)
+        faults += log.describe_damage()
+        faults += map(format_finding, list_known(log))
+        removed = log.start
         for chunk in log.chunks:
             if chunk.is_scavenged:
                 with open_chunk(chunk, log.end) as reader:
-                    found["removed"] += chunk.end - chunk.start - reader.used
+                    removed += chunk.end - chunk.start - reader.used
         with contextlib.suppress(ConfigError):  # the host that is chosen reports it
-            span = event_selection.select(log, *read_span(params))
-            altered = check_range(log, max(span.start, span.end - CHECKED_BYTES), span.end)
-            found["faults"] += map(format_finding, altered)
+            span = event_selection.select(log, *request.read_span())
+            faults += map(format_finding, check_range(log, max(span.start, span.end - CHECKED_BYTES), span.end))
     except (FormatError, OSError) as error:
-        found["faults"].append(str(error))
-    return {**located, "condition": found}
+        faults.append(str(error))
+    return located._replace(condition=Condition(end, faults, removed, is_running))
 
 
 class _Drawbacks(t.NamedTuple):
@@ -120,11 +175,11 @@ class _Drawbacks(t.NamedTuple):
     bytes_shorter: int
 
 
-def order_hosts(surveys: t.Mapping[str, Params], leader: str = "") -> list[str]:
+def order_hosts(surveys: t.Mapping[str, Located], leader: str = "") -> list[str]:
     """List the hosts that have the newest log, best first: intact, least scavenged, and not the leader."""
-    ranks = {host: found["rank"] for host, found in surveys.items() if "condition" in found}
-    states: dict[str, Condition] = {host: surveys[host]["condition"] for host in ranks}
-    readable = [host for host in ranks if states[host]["end"]] or list(ranks)
+    states = {host: found.condition for host, found in surveys.items() if found.condition}
+    ranks = {host: surveys[host].rank for host in states}
+    readable = [host for host in ranks if states[host].end] or list(ranks)
     if not readable:
         return []
     newest = max(ranks[host] for host in readable)
@@ -134,78 +189,119 @@ def order_hosts(surveys: t.Mapping[str, Params], leader: str = "") -> list[str]:
         for host in readable
         if ranks[host] == newest or (isinstance(newest[-1], int) and ranks[host][:-1] == newest[:-1])
     ]
-    longest = max(states[host]["end"] for host in equal)
+    longest = max(states[host].end for host in equal)
 
     def rate(host: str) -> _Drawbacks:
         """Return what speaks against the log of this host, as a key for sorting."""
         state = states[host]
-        behind = max(0, longest - state["end"] - (LAG_BYTES if state["is_running"] else 0))
-        return _Drawbacks(behind, bool(state["faults"]), state["removed"], host == leader, longest - state["end"])
+        behind = max(0, longest - state.end - (LAG_BYTES if state.is_running else 0))
+        return _Drawbacks(behind, bool(state.faults), state.removed, host == leader, longest - state.end)
 
     return sorted(equal, key=rate)
 
 
-def compare_hosts(surveys: t.Mapping[str, Params], host: str, end: int) -> list[str]:
+def compare_hosts(surveys: t.Mapping[str, Located], host: str, end: int) -> list[str]:
     """Say what other hosts have that the log of this one, which was read up to ``end``, may lack."""
-    lines, own = [], surveys[host]["condition"]
-    for other, found in surveys.items():
-        state = found.get("condition")
-        if other == host or not state:
+    states = {name: found.condition for name, found in surveys.items() if found.condition}
+    lines, own = [], states[host]
+    for other, state in states.items():
+        if other == host:
             continue
-        if state["faults"]:
-            lines.append(f"the log on {other} was not used: {state['faults'][-1]}")
-        elif state["removed"] < own["removed"] or own["end"] <= end < state["end"]:
+        if state.faults:
+            lines.append(f"the log on {other} was not used: {state.faults[-1]}")
+        elif state.removed < own.removed or own.end <= end < state.end:
             lines.append(f"{other} may have events that {host} lacks. To read its log, add --limit {other}")
     return lines
 
 
-def _list_directories(params: Params) -> list[str]:
+def _list_directories(request: Request) -> list[str]:
     """List the data directories of the nodes, or with ``aside`` the set-aside data of that name in each."""
-    aside = params["aside"]
+    aside = request.aside
     if aside is None:
-        return list(params["data"])
+        return list(request.data)
     if not (aside.startswith(data_directory.ASIDE) and data_directory.is_known_directory(aside)):
         text = f"expected a name such as {data_directory.ASIDE}20261218T140500Z, got '{make_printable(aside)}'"
         raise ConfigError(text, where="aside", hint="Give the name of the directory, without its path")
-    return [str(Path(db, aside)) for db in params["data"]]
+    return [str(Path(db, aside)) for db in request.data]
 
 
-def stream_export(params: Params, send: Send) -> dict[str, t.Any]:
-    """Read the log once: send the whole export as a zlib stream, and return the ``result`` of ``inspect``.
+def stream_export(fields: t.Mapping[str, t.Any], send: Send) -> dict[str, str]:
+    """Read the log once: send the whole export as a zlib stream, and return the ``answer`` of ``inspect``.
 
-    The message ``begin`` (re)starts the export, ``line`` shows progress, and an empty one keeps the connection alive.
+    ``fields``: those of the request. The message ``begin`` (re)starts the export, ``line`` shows progress, and an empty
+    one keeps the connection alive.
     """
-    os.nice(NICE)
     with meter.report_to(lambda line: send({"line": line})):
         try:
-            return {"result": inspect(params, send)}
-        except EventStoreError:  # the controller then runs the module, which reports it in full
-            return {"result": None}
+            return {"answer": transport.encode(inspect(Request(**fields), send))}
+        except EventStoreError:  # the controller then makes a call, which reports it in full
+            return {}
 
 
-def inspect(params: Params, send: Send | None = None) -> dict[str, t.Any]:
-    """Return the summary of the log; with ``export_from``, the next part of the export."""
-    directory = locate(params).get("directory")
-    if directory is None and params["aside"]:
+@read_only
+def inspect(request: Request, send: Send | None = None) -> Inspected:
+    """Read the selected events once, and return their summary. Most exports fit into the page that comes with it."""
+    log = _open_log(request)
+
+    def read() -> Inspected:
+        selection = _select(log, request)
+        selection.check = check_range
+        page = _PageWriter(selection.stream, selection.end, send)
+        if send:
+            send({"begin": True})
+            selection.alive = functools.partial(send, {})
+        with meter.step("reading the log", selection.end - selection.start, read_only=True):
+            events = selection.read()
+            if request.exports:
+                events = itertools.chain(page.fill(events), events)
+            rows = summary.ROWS if request.show == messages.SIZES else messages.BRIEF_ROWS
+            listed = summary.LISTED if request.show == messages.EVENTS else 0
+            found = summary.summarize_selection(selection, events, rows=rows, listed=listed)
+        return Inspected(str(log.directory), found, page.finish() if request.exports else None)
+
+    return log.read_intact(read)
+
+
+@read_only
+def read_page(request: Request, position: int) -> Page:
+    """Return the part of an export that begins at a position."""
+    log = _open_log(request)
+
+    def read() -> Page:
+        selection = _select(log, request)
+        selection.start = max(selection.start, position)
+        page = _PageWriter(selection.stream, selection.end, None)
+        with meter.step("reading the log", selection.end - selection.start, read_only=True):
+            collections.deque(page.fill(selection.read()), maxlen=0)
+        return page.finish()
+
+    return log.read_intact(read)
+
+
+def _open_log(request: Request) -> Log:
+    """Open the requested log, or raise ServiceError if this host lacks it."""
+    os.nice(request.nice)
+    directory = locate(request).directory
+    if not directory and request.aside:
         there = []
-        for db in params["data"]:
+        for db in request.data:
             there += [path.name for path in data_directory.DataDirectory(Path(db)).list_set_aside(includes_links=True)]
         there.sort()
         hint = f"Nothing was read. This host has {', '.join(there) or 'no data that were put aside'}"
-        raise ServiceError(f"found no log in {params['aside']}", hint=hint)
-    if directory is None:
-        raise _report_missing_log(params)
-    log = open_log(Path(directory), for_inspection=True)
-    return {
-        "changed": False,
-        "directory": directory,
-        **log.read_intact(lambda: _summarize_or_export(log, params, send)),
-    }
+        raise ServiceError(f"found no log in {request.aside}", hint=hint)
+    if not directory:
+        raise _report_missing_log(request)
+    return open_log(Path(directory), for_inspection=True)
 
 
-def _report_missing_log(params: Params) -> ServiceError:
+def _select(log: Log, request: Request) -> event_selection.Selection:
+    stream = None if request.stream is None else request.stream.encode()
+    return event_selection.select(log, *request.read_span(), stream)
+
+
+def _report_missing_log(request: Request) -> ServiceError:
     """Return the error for a log that no host has, with the way to read it if the repository has it."""
-    name, copy = params["backup"], f"/var/tmp/{params['cluster']}-export"  # noqa: S108 -- an export makes it private
+    name, copy = request.backup, f"/var/tmp/{request.cluster}-export"  # noqa: S108 -- an export makes it private
     export = Playbook("backup_export", {"backup_name": name or lookup.LATEST, "export_path": copy})
     read = Shell("", shlex.join(["python3", "/opt/eventstore/es-manager.pyz", "inspect", copy]))
     purpose = "To read a backup that is only in the repository, export it to a host with room for it (add --limit)"
@@ -216,34 +312,8 @@ def _report_missing_log(params: Params) -> ServiceError:
     )
 
 
-def _summarize_or_export(log: Log, params: Params, send: Send | None) -> dict[str, t.Any]:
-    """Read the selected events once, and return their summary, a page of their export, or both."""
-    stream = None if params["stream"] is None else params["stream"].encode()
-    selection = event_selection.select(log, *read_span(params), stream)
-    selection.start = max(selection.start, params["export_from"] or 0)
-    selection.check = check_range if params["export_from"] is None else None
-    page = _Page(stream, selection.end, send)
-    if send:
-        send({"begin": True})
-        selection.alive = functools.partial(send, {})
-    with meter.step("reading the log", selection.end - selection.start, read_only=True):
-        events = selection.read()
-        if params["export_from"] is not None:
-            collections.deque(page.fill(events), maxlen=0)
-            return page.finish()
-        if params.get("export"):  # most exports fit into one page, so the log is read only once
-            events = itertools.chain(page.fill(events), events)
-        rows = summary.ROWS if params["show"] == messages.SIZES else messages.BRIEF_ROWS
-        listed = summary.LISTED if params["show"] == messages.EVENTS else 0
-        found = summary.summarize_selection(selection, events, rows=rows, listed=listed)
-    return {"summary": found, **(page.finish() if params.get("export") else {})}
-
-
-class _Page:
-    """A part of an export. It is compressed, which also keeps the events' data out of Ansible's logs.
-
-    With ``send``, the page is passed on as it grows, and is never full.
-    """
+class _PageWriter:
+    """Makes a page of an export. With ``send``, the page is passed on as it grows, and is never full."""
 
     def __init__(self, stream: bytes | None, end: int, send: Send | None) -> None:
         self._stream, self._next, self._send = stream, end, send
@@ -283,16 +353,11 @@ class _Page:
             self._send(bytes(self._packed))
             self._packed.clear()
 
-    def finish(self) -> dict[str, t.Any]:
-        """End the page. Return its content in Base64, and the log position at which the next page begins."""
+    def finish(self) -> Page:
+        """End the page."""
         self._packed += self._packer.flush()
         self._send_compressed()
-        return {"page": base64.b64encode(self._packed).decode(), "next": self._next}
-
-
-def unpack_page(page: str) -> t.Iterator[bytes]:
-    """Yield the lines in a page of an export, in blocks."""
-    return unpack(base64.b64decode(page), zlib.decompressobj().decompress)
+        return Page(base64.b64encode(self._packed).decode(), self._next)
 
 
 def unpack(packed: bytes, decompress: t.Callable[[bytes], bytes]) -> t.Iterator[bytes]:

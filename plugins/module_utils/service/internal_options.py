@@ -10,8 +10,18 @@ from __future__ import annotations
 
 import typing as t
 
-NAMES = ("redefine", "step", "run_s", "reader", "as_node")
-NAMES_IN_CLUSTER = ("maintenance",)
+NAMES = ("redefine", "step", "run_s", "reader", "as_node", "survey")
+NAMES_IN_CLUSTER = (
+    "maintenance",
+    "gone",
+    "shut_out",
+    "data",
+    "corrupt",
+    "starting",
+    "hold_arguments",
+    "hold_limit",
+    "hold_owner",
+)
 
 
 def fold(arguments: t.Mapping[str, t.Any]) -> dict[str, t.Any]:

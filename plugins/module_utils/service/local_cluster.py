@@ -9,27 +9,36 @@ import os
 import typing as t
 
 from ..cluster.gossip import facts
+from ..common.dry_runs import read_only
 from ..common.endpoint import Endpoint
 from ..common.errors import ConfigError, ServiceError
 from ..common.http import names, sweep, tls
+from ..config import document
 from ..config.certificates import loading
 from .running import discovery
 from .units import installed
 
 
-def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
-    """List the endpoints; once the controller has named their hosts and given them back, return the task's result."""
-    completed = _complete(params)
-    if params["endpoints"] is None:
-        return {"changed": False, "endpoints": _add_addresses(completed["endpoints"])}
+@read_only
+def list_endpoints(params: t.Mapping[str, t.Any], host: str) -> list[dict[str, str]]:
+    """List the endpoints, so that the controller can name their hosts. ``params``: the options of the task."""
+    return _add_addresses(_complete(params, host)["endpoints"])
+
+
+@read_only
+def gather(params: t.Mapping[str, t.Any], host: str) -> dict[str, t.Any]:
+    """Return the result of a task whose endpoints are those of ``list_endpoints``."""
+    completed = _complete(params, host)
     try:
-        return {"changed": False, "ansible_facts": {"es_gossip": facts.gather(completed)}}
+        gossip = facts.gather({**completed, "for_clients": True})
+        return {"changed": False, "ansible_facts": {"es_gossip": gossip}}
     except facts.ConditionNotMet as error:
         return facts.build_not_met_result(error, params["fail"])
 
 
-def _complete(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+def _complete(params: t.Mapping[str, t.Any], host: str) -> dict[str, t.Any]:
     """Return the options with the endpoints, the size and the CAs of the node's cluster; those that are given win."""
+    document.require_yaml()
     unit = installed.find_only_node()
     with contextlib.suppress(OSError):
         os.chdir(unit.start.directory)  # the node resolves the relative paths of its options there
@@ -39,7 +48,7 @@ def _complete(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
         raise ServiceError(problem, hint="Set the option endpoints or cluster")
     completed = {
         **params,
-        "endpoints": params["endpoints"] or found.list_endpoints(params["host"]),
+        "endpoints": params["endpoints"] or found.list_endpoints(host),
         "cluster_size": params["cluster_size"] or found.size or None,
     }
     if found.ca_paths and not params["tls"]:

@@ -10,6 +10,7 @@ import typing as t
 from dataclasses import dataclass, field, fields, replace
 
 from ..host import accounts
+from .starting.survey import Survey
 from .states import REHEARSE, STOPS
 from .stopping.cluster_options import ClusterOptions
 from .stopping.peers import ClusterClient
@@ -63,6 +64,7 @@ class ServiceOptions:
     run_s: float = 0.0
     is_handler: bool = False
     as_node: t.Mapping[str, t.Any] | None = None
+    survey: t.Mapping[str, t.Any] | None = None
     upgrade: t.Mapping[str, t.Any] | None = None
     check_mode: bool = False
     written: t.Collection[str] = ()
@@ -87,6 +89,13 @@ class ServiceOptions:
     def retires_unit(self) -> bool:
         """True if the task switches its unit off for good, as when another unit has taken its place."""
         return self.state == "absent" or (self.state == "stopped" and self.enabled is False)
+
+    def make_survey(self) -> Survey | None:
+        """Read the option ``survey``, which the controller sets if no preflight has seen the other hosts."""
+        if self.survey is None:
+            return None
+        name, stall_s = self.cluster.name or self.name, max(self.cluster.stall, self.timeout)
+        return Survey(self.survey.get("others"), name, self.cluster.new == name, self.cluster.wait, stall_s)
 
     def make_peers(self, *more: t.Any) -> ClusterClient | None:
         """Do as ``connect`` with the task's own option ``cluster``; None if it has none."""

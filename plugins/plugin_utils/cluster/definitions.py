@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils.cluster.admin import nodes
-from ...module_utils.cluster.admin.client import PLAIN, Admin
+from ...module_utils.cluster.admin.client import Admin
 from ...module_utils.cluster.admin.definitions import Definition, apply_definitions
 from ...module_utils.cluster.gossip import query
 from ..common.action import USER, Arguments, ControllerAction, Result, Spec
@@ -29,5 +29,4 @@ class DefinitionsAction(ControllerAction):
         context = self.load_trust(params["tls"])
         living = nodes.find_living_nodes(params["endpoints"], context)
         admin = Admin.of(living, context, params["user"], params["password"] or "")
-        done = apply_definitions(living[0], admin, wanted, check=self._task.check_mode)
-        return {**done, "warnings": done["warnings"] + ([PLAIN] if admin.user and not context else [])}
+        return apply_definitions(living[0], admin, wanted, check=self._task.check_mode)

@@ -10,11 +10,12 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
-from ...module_utils.cluster.gossip import query
+from ...module_utils.cluster.gossip import expansion, query
 from ...module_utils.cluster.gossip.view import Target
 from ...module_utils.common.errors import GossipError
 from ...module_utils.common.http.names import resolve_hosts
-from ..common.remote.logins import HostVars, read_all_hosts
+from ..common.inventory_variables import Reader, read_inventory
+from ..common.remote.logins import HostVars
 
 RESOLVE_S = 2.0
 ADVICE = 'Write each endpoint as {address: "HOST:PORT", host: NAME}, with the name that the host has in the inventory'
@@ -78,10 +79,18 @@ def _find_candidates(targets: t.Sequence[Target], variables: t.Mapping[str, t.An
     resolved = {name: ip for name, ip in resolve_hosts(names, RESOLVE_S).items() if isinstance(ip, str)}
     for host in near:
         of_hosts[host] |= {resolved[name] for name in of_hosts[host] if name in resolved}
+    resolved |= _resolve_on_hosts(missing, resolved)
     for target in missing:
         if ip := resolved.get(target.address.host):
             found[target] = _match({ip}, of_servers) or _match({ip}, of_hosts)
     return found
+
+
+def _resolve_on_hosts(targets: t.Sequence[Target], resolved: t.Container[str]) -> dict[str, str]:
+    """Map each name that is not ``resolved`` yet to the one IP address that a host of the cluster has for it."""
+    unresolved = [target.address for target in targets if target.address.host not in resolved]
+    found = expansion.look_up(unresolved, RESOLVE_S)
+    return {address.host: ips[0] for address, ips in found.items() if len(ips) == 1}
 
 
 def _match(names: set[str], addresses: Addresses) -> list[str]:
@@ -92,22 +101,22 @@ def _read_addresses(hostvars: HostVars) -> tuple[Addresses, Addresses]:
     """Return the addresses that the inventory gives the servers, and those of the hosts' connections and facts."""
     of_servers: Addresses = {}
     of_hosts: Addresses = {}
-    for host, variables in read_all_hosts(hostvars):
-        facts = variables.get("ansible_facts") or {}
-        of_servers[host] = _read_texts(variables, _OF_SERVERS)
+    for host, reader in read_inventory(hostvars, in_task=True):
+        facts = reader.get_facts()
+        of_servers[host] = _read_texts(reader, _OF_SERVERS)
         of_hosts[host] = {
             host.lower(),
-            *_read_texts(variables, ["ansible_host"]),
-            *_read_texts(facts, ["fqdn"]),
+            *_read_texts(reader, ["ansible_host"]),
+            *_read_texts(Reader(facts), ["fqdn"]),
             *facts.get("all_ipv4_addresses", ()),
         }
     return of_servers, of_hosts
 
 
-def _read_texts(variables: t.Mapping[str, t.Any], names: t.Iterable[str]) -> set[str]:
+def _read_texts(reader: Reader, names: t.Iterable[str]) -> set[str]:
     texts = set()
     for name in names:
         with contextlib.suppress(Exception):  # a template of any host of the inventory can raise anything
-            if value := variables[name]:
+            if value := reader.read(name):
                 texts.add(str(value).lower())
     return texts

@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import codecs
 import os
 import typing as t
 
@@ -14,6 +13,7 @@ from ansible.utils.display import Display
 from ...module_utils.cluster.admin import projection_definitions
 from ...module_utils.cluster.admin.definitions import ABSENT
 from ...module_utils.common.errors import ConfigError
+from ...module_utils.config import file_text
 
 if t.TYPE_CHECKING:
     from ..common.action import Action, Result
@@ -41,9 +41,7 @@ def _read_query(action: Action, entry: Result) -> Result:
         raise ConfigError("both query and file are set", where=where, hint="Nothing was changed. Remove one of them")
     path = _find(action, file, where)
     try:
-        content = action.read_file(path)
-        is_wide = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))  # as Windows PowerShell writes
-        return {**entry, "query": content.decode("utf-16" if is_wide else "utf-8")}
+        return {**entry, "query": file_text.decode(action.read_file(path), errors="strict")}
     except (AnsibleError, OSError, UnicodeDecodeError) as error:
         hint = "Nothing was changed. Set file to a file in UTF-8 that the user of Ansible can read"
         raise ConfigError(f"{path} cannot be read: {error}", where=where, hint=hint) from None

@@ -91,3 +91,12 @@ def print_once(result: t.Mapping[str, t.Any], host: str) -> dict[str, t.Any]:
 def read_full_message(message: str) -> str:
     """Return the whole text of a message that ``print_once`` may have shortened, as for the HTML report."""
     return str((notes.read("printed") or {}).get(message, message))
+
+
+def describe_failure(result: t.Mapping[str, t.Any]) -> str:
+    """Return the whole error of a failed task, or those of the failed items of its loop; empty if it has not failed."""
+    # The task can be a user's: dnf returns strings as its results, and failed_when gives no message.
+    items = [each for each in result.get("results") or () if isinstance(each, t.Mapping)]
+    failed = [each for each in items if each.get("failed") and each.get("msg")]
+    failed = failed or ([result] if result.get("failed") else [])
+    return "; ".join(read_full_message(str(each.get("msg") or "the task has failed")) for each in failed)

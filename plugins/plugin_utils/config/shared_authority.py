@@ -22,7 +22,8 @@ from ...module_utils.common.http import tls
 from ...module_utils.config.certificates import checks, sets
 from ...module_utils.config.options import flatten_name
 from ...module_utils.deploy.plan.variables import PREFIX, VARIABLES
-from ..common.remote.logins import HostVars, read_all_hosts
+from ..common.inventory_variables import Reader, read_inventory
+from ..common.remote.logins import HostVars
 from . import certificate_folder, certificates
 
 if t.TYPE_CHECKING:
@@ -122,10 +123,10 @@ def _is_shared(root: bytes, ours: _Trust, theirs: _Trust) -> bool:
 def _list_other_clusters(plan: Plan, hostvars: HostVars) -> list[_Cluster]:
     """List the other clusters of the inventory that get their certificates from the controller."""
     found: dict[str, _Cluster] = {}
-    for host, variables in read_all_hosts(hostvars):
+    for host, variables in read_inventory(hostvars, in_task=False):
         with contextlib.suppress(Exception):  # a template of any host of the inventory can raise anything
             name = str(_get_variable(variables, "cluster_name"))
-            if name == plan["cluster_name"] or name in found or not _has_tls(variables):
+            if host in plan["hosts"] or name == plan["cluster_name"] or name in found or not _has_tls(variables):
                 continue
             options = dict(_get_variable(variables, "database_options") or {})
             cluster = _Cluster(name, host, str(_get_variable(variables, "certificates")), options)
@@ -134,17 +135,17 @@ def _list_other_clusters(plan: Plan, hostvars: HostVars) -> list[_Cluster]:
     return list(found.values())
 
 
-def _has_tls(variables: t.Mapping[str, t.Any]) -> bool:
+def _has_tls(variables: Reader) -> bool:
     """Tell whether a host has a node with TLS. Other hosts may inherit a version, but have no cluster name or group."""
-    if f"{PREFIX}cluster_name" not in variables and "eventstore" not in variables.get("group_names", ()):
+    if not variables.read(f"{PREFIX}cluster_name") and "eventstore" not in (variables.read("group_names") or ()):
         return False
-    version = variables.get(f"{PREFIX}version")
+    version = variables.read(f"{PREFIX}version")
     return bool(version and server_traits.traits(str(version)).tls) and _get_variable(variables, "tls") != "insecure"
 
 
-def _get_variable(variables: t.Mapping[str, t.Any], suffix: str) -> t.Any:
+def _get_variable(variables: Reader, suffix: str) -> t.Any:
     name = f"{PREFIX}{suffix}"
-    return variables.get(name, VARIABLES[name].get("default"))
+    return variables.read(name) or VARIABLES[name].get("default")
 
 
 def _describe_danger(cluster: _Cluster, others: t.Sequence[str]) -> str:

@@ -10,7 +10,6 @@ from ...module_utils.cluster.admin import licences
 from ...module_utils.cluster.admin.client import Admin
 from ...module_utils.common.errors import format_problem_lines
 from ..common.passwords import VARIABLE, explain_unresolved
-from ..common.vaulted import decrypt
 
 if t.TYPE_CHECKING:
     from ...module_utils.cluster.gossip.types import ClusterFacts
@@ -26,8 +25,7 @@ def warn_of_licences(action: Action, cluster: t.Mapping[str, t.Any], gossip: Clu
     trust = action.load_trust(cluster["tls"])
     admin = Admin(None)  # the password is sent over TLS only
     if trust:
-        user = decrypt(action.resolve(action.variables.get("eventstore_admin_user")))
-        password = decrypt(action.resolve(given))
-        admin = Admin(trust, str(user or "admin"), str(password or ""))
+        login = action.login
+        admin = Admin(trust, login.user, login.password)
     problems = licences.check_licences(nodes, admin)
     return [line.removeprefix("- ") for line in format_problem_lines(problem.facts() for problem in problems)]

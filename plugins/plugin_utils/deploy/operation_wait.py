@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The wait of an operation, as es_report makes it: which hosts it includes, and what the operator is told."""
+"""The wait of an operation: which hosts it includes, and what the operator is told."""
 
 from __future__ import annotations
 
-import functools
 import typing as t
 
 from ansible.plugins.action import ActionBase
@@ -18,27 +17,36 @@ from ...module_utils.config.plan_types import Plan
 from ...module_utils.deploy.plan import waits
 from ...module_utils.deploy.plan.lost import list_lost
 from ...module_utils.deploy.reports.down_node_advice import add_restart_advice
+from ..common import findings
 from ..common.action import Action, Result
 
 
-def wait(
-    action: Action, asked: Result, stopping: t.Sequence[str] | None, awaiting: t.Callable[..., ActionBase]
-) -> Result:
+def await_hosts(action: Action, asked: Result, hosts: t.Collection[str]) -> Result:
+    """Run es_gossip_facts so that it waits only for a quorum and the nodes of ``hosts``."""
+
+    def make(**given: object) -> ActionBase:
+        made = action.load_action("eventstore.cluster.es_gossip_facts", **given)
+        vars(made)["awaited"] = hosts  # no option of the module
+        return made
+
+    return action.run_step("es_gossip_facts", {**asked, "until": "steady"}, make=make)
+
+
+def wait(action: Action, asked: Result, stopping: t.Sequence[str] | None) -> Result:
     """Return the result of es_gossip_facts, with ``excused``: the hosts that are left as they are until their turn.
 
-    ``stopping``: the hosts that the play is about to stop; None after its work. ``awaiting`` makes the action.
+    ``stopping``: the hosts that the play is about to stop; None after its work.
     """
     plan, variables = action.plan, action.variables
     hosts = [host for host in variables["ansible_play_hosts_all"] if host not in list_lost(plan)]
-    absent = variables.get("preflight_together", {}).get("absent", {})
+    absent = findings.recall_verdict(plan).absent
     excused = _list_excused(plan, absent, stopping or ())
     playbook = action.resolve(variables.get("preflight_playbook"))
     accepts_outage = action.resolve(variables.get("stop_cluster")) == plan["cluster_name"]
     needed = [] if accepts_outage else waits.list_needed_voters(plan, playbook, stopping or ())
     awaited = {*hosts, *needed}.difference(excused)
 
-    make = functools.partial(awaiting, awaited)
-    answer = action.run_step("es_gossip_facts", {**asked, "until": "steady"}, make=make)
+    answer = await_hosts(action, asked, awaited)
     if answer.get("failed"):
         return answer
     gossip = get_gossip(answer)

@@ -21,12 +21,10 @@ from ...module_utils.deploy.upgrade.obstacles import assessment, catalog, client
 from ...module_utils.deploy.upgrade.obstacles.assessment import Assessment, Finding
 from ...module_utils.deploy.upgrade.obstacles.log_checks import LogScan, name_skipped_event, scan_running_log
 from ...module_utils.deploy.upgrade.obstacles.node_checks import NodeAnswers, Question
-from ...module_utils.host import calls
 from ...module_utils.host.coordination import ModuleFailed
 from ...module_utils.service.units.planned import locate_data
-from ..common.remote.logins import visit_host
+from ..common import host_calls
 from ..common.terminal import show
-from ..service.switchover import Operator
 from . import windows_clients
 
 if t.TYPE_CHECKING:
@@ -35,7 +33,6 @@ if t.TYPE_CHECKING:
     from ...module_utils.host.calls import P, R
     from ..common.action import Action
 
-MODULE = "eventstore.cluster.es_upgrade"
 CACHE = "~/.cache/eventstore.cluster"
 CACHED_BYTES = 2 * 1024**3  # a shorter log is read in half a minute, so nothing is left on its host
 _TCP_PORT = 1113
@@ -102,12 +99,12 @@ def _ask_modern_nodes(action: Action, plan: Plan, gossip: ClusterFacts) -> list[
 def _read_login(action: Action, answers: list[NodeAnswers]) -> tuple[str, str]:
     """Return the user and the password. Without the vault there are none, which is added to ``answers``."""
     try:
-        operator = Operator(action.variables, action._templar)
+        login = action.login
     except AnsibleError:
         text = "Whatever needs a user: eventstore_admin_password cannot be read. Give this run the vault's password"
         answers.append(NodeAnswers(clients=[], found={}, unchecked=[text]))
         return "", ""
-    return operator.user, operator.password
+    return login.user, login.password
 
 
 def _make_question(node: _Node, scan: LogScan | None) -> Question:
@@ -210,13 +207,9 @@ def _report_unread_host(node: _Node, error: ModuleFailed) -> NodeAnswers:
 
 
 def call_on(action: Action, host: str, function: t.Callable[P, R], /, *arguments: P.args, **keywords: P.kwargs) -> R:
-    """Run a function that es_upgrade ships on any Linux host of the inventory, or raise ModuleFailed."""
+    """Do as ``host_calls.call_on``, with progress. The task's own host may be unreachable too: no check needs it."""
+    action.shows_progress = True
     try:
-        with visit_host(action, host) as visitor:
-            visitor.shows_progress = True
-            result = visitor.run_module({"call": calls.pack(function, arguments, keywords)}, module_name=MODULE)
+        return host_calls.call_on(action, host, function, *arguments, **keywords)
     except AnsibleError as error:
-        result = {"msg": " ".join(error.message.split())}
-    if "answer" not in result:
-        raise ModuleFailed(result)
-    return calls.unpack(host, function, result)
+        raise ModuleFailed({"failed": True, "msg": " ".join(error.message.split())}) from None

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Combines what es_backup_info has found on the machines, for playbooks status and backups and the HTML report."""
+"""Combines the backups and notes of the hosts, for playbooks status and backups and the HTML report."""
 
 from __future__ import annotations
 
@@ -21,12 +21,12 @@ from ...module_utils.recovery.backup.store import ListedBackup
 from ...module_utils.recovery.exporting.drill import describe_estimate
 from ...module_utils.recovery.jobs import health, units
 from ...module_utils.recovery.repository.log_name import LogName
-from ...module_utils.recovery.repository.settings import STORAGE
 from ...module_utils.recovery.repository.standing import NEEDED
+from ...module_utils.recovery.restore.stored.findings import Protection
 
-# Machine -> the result of es_backup_info there.
+# Host -> its notes, as in host_listing.Noted.
 Found = t.Mapping[str, t.Mapping[str, t.Any]]
-# What the step check_stored of es_cut has found in the repository.
+# A ``findings.Listing`` of the repository.
 Stored = t.Mapping[str, t.Any]
 
 MINUTE_S, HOUR_S, DAY_S = 60, 3600, 86400
@@ -48,27 +48,6 @@ class Fact(t.NamedTuple):
     name: str
     value: str
     tone: str
-
-
-class Protection(t.NamedTuple):
-    """What the step check_protection of es_cut has found in the repository, which it explains."""
-
-    problem: Problem | None = None
-    at_risk_s: float | None = None
-    backup_age_s: float | None = None
-    is_empty: bool = False
-    is_on_host: bool = False
-    lacks_log: bool = False
-
-
-def read_protection(results: t.Iterable[t.Mapping[str, t.Any]]) -> Protection | None:
-    """Return what the one host that has read the repository says; None if none has tried."""
-    for result in results:
-        if found := result.get("protection"):
-            return Protection(**{**found, "problem": found["problem"] and read_problem(found["problem"])})
-        if "unread" in result:
-            return Protection(Problem(STORAGE, f"the repository was not read: {result['unread']}", ""))
-    return None
 
 
 def judge_stored(stored: Stored | None) -> Protection | None:
@@ -126,7 +105,7 @@ def _summarize_age(found: Found, kind: str, protection: Protection | None, other
 
 
 def is_without_data(node: t.Mapping[str, t.Any]) -> bool:
-    """Tell whether es_servers has found that a node has lost its data or never had any. Unreadable data may exist."""
+    """Tell whether status has found that a node has lost its data or never had any. Unreadable data may exist."""
     return bool(node.get("is_data_missing")) or node.get("has_data") is False
 
 
@@ -206,7 +185,7 @@ def _summarize_loss(found: Found, protection: Protection | None) -> list[Fact]:
 def list_faults(
     found: Found, schedules: t.Mapping[str, t.Mapping[str, str]], protection: Protection | None
 ) -> list[str]:
-    """Say why backups do not work, for status_require_backups. ``schedules``: those of each host's jobs."""
+    """Say why the cluster may lack a recent backup. ``schedules``: those of each host's jobs."""
     faults = [protection.problem.code] if protection and protection.problem else []
     for host, machine in found.items():
         faults += [f"{fault} on {host}" for fault in health.judge_results(machine, schedules[host])]
@@ -218,6 +197,25 @@ def list_faults(
     if units.CONTINUOUS in jobs and protection and protection.at_risk_s:
         faults += health.judge_delay(protection.at_risk_s, jobs[units.CONTINUOUS])
     return faults
+
+
+def list_failures(
+    found: Found, schedules: t.Mapping[str, t.Mapping[str, str]], protection: Protection | None
+) -> list[str]:
+    """Say which scheduled backups are known to fail. One that is not due yet, or is being made, has not failed.
+
+    If this run cannot read the repository, the jobs may still be able to, and their results tell.
+    """
+    code = protection.problem.code if protection and protection.problem else ""
+    has_sent = any("sent" in machine["last"] for machine in found.values())
+    is_lost = code == NEEDED and has_sent and protection is not None and protection.backup_age_s is None
+    failures = [code] if is_lost or code == CONTESTED else []
+    for host, machine in found.items():
+        jobs = dict(schedules[host])
+        if NEEDED in (code, machine["jobs"].get(units.CONTINUOUS, {}).get("code")):
+            jobs.pop(units.CONTINUOUS, None)  # it waits for the job backup, which it starts
+        failures += [f"{fault} on {host}" for fault in health.judge_results(machine, jobs)]
+    return failures
 
 
 def find_problems(found: Found) -> t.Iterator[Problem]:

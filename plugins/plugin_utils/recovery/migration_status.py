@@ -8,13 +8,15 @@ import typing as t
 
 from ansible.errors import AnsibleError
 
-from ...module_utils.config.state_types import STATUS, HostStates, NodeState, get_host_state
+from ...module_utils.config.state_types import HostStates
 from ...module_utils.database.identity import index_seen_nodes
 from ...module_utils.deploy.plan.group import DEFAULT_NAME
 from ...module_utils.deploy.plan.group import VARIABLE as GROUP
 from ...module_utils.recovery.migration import progress, record
 from ...module_utils.recovery.migration.progress import Side
 from ...module_utils.service.starting.holds import Migration
+from ..common import findings
+from ..common.inventory_variables import Reader
 
 if t.TYPE_CHECKING:
     from ...module_utils.cluster.gossip.types import GossipFacts
@@ -24,8 +26,10 @@ _SOURCE, _NAME = "eventstore_migrate_from", "eventstore_cluster_name"
 
 
 def _read(action: Action, host: str, variable: str) -> str:
+    """Return a variable of any host. Those of the play apply only to the hosts of this run's cluster."""
     try:
-        return str(action.variables["hostvars"][host].get(variable) or "")
+        reader = Reader.of_host(host, action.variables["hostvars"], in_task=host in action.plan["hosts"])
+        return str(reader.read(variable) or "")
     except AnsibleError:  # the variables of another cluster must not fail this run
         return ""
 
@@ -49,6 +53,15 @@ def read_planned(action: Action) -> Migration | None:
     return Migration(_read_group(action), "", action.plan["cluster_name"]) if _read_source(action) else None
 
 
+def list_partners(action: Action) -> list[str]:
+    """List the hosts of the play from which this run's cluster migrates, or to which it does."""
+    group, old = _read_group(action), _list_old_hosts(action)
+    if _read(action, next(iter(action.plan["hosts"])), _SOURCE) == group:  # set for all hosts, as with -e
+        return []
+    others = [host for host in action.variables["ansible_play_hosts"] if host not in action.plan["hosts"]]
+    return [host for host in others if host in old or _read(action, host, _SOURCE) == group]
+
+
 def list_partner_hosts(action: Action, host: str) -> list[str]:
     """List the hosts of the old or the new cluster to which a host outside this run's cluster belongs."""
 
@@ -65,17 +78,10 @@ def _describe_side(name: str, hosts: t.Iterable[str], looks: HostStates) -> Side
     return Side(name, index_seen_nodes(looks), [host for host in hosts if not looks.get(host, {}).get("nodes")])
 
 
-def _recall_nodes(action: Action, host: str) -> list[NodeState]:
-    try:
-        return get_host_state(action.variables["hostvars"][host], STATUS).get("partner_nodes", [])
-    except AnsibleError:  # as in _read
-        return []
-
-
 def _recall_partner(action: Action, host: str) -> Side:
     """Return what playbook status has seen of the other cluster that has this host."""
     hosts = list_partner_hosts(action, host)
-    looks: HostStates = {name: {"nodes": _recall_nodes(action, name)} for name in hosts}
+    looks: HostStates = {name: {"nodes": findings.recall_status(name).get("partner_nodes", [])} for name in hosts}
     return _describe_side(_read(action, host, _NAME) or DEFAULT_NAME, hosts, looks)
 
 
@@ -83,7 +89,7 @@ def _find_new_cluster(action: Action, held_for: Migration | None) -> Side | None
     """Return the cluster to which this one migrates. Beside a trial cluster, that is the one that has come further."""
     ignored, found = {*action.plan["hosts"], *_list_old_hosts(action)}, []
     for host in action.variables["ansible_play_hosts_all"]:
-        if host in ignored or not _recall_nodes(action, host):
+        if host in ignored or not findings.recall_status(host).get("partner_nodes", []):
             continue
         side = _recall_partner(action, host)
         ignored.update(name.rpartition("/")[0] for name in side.nodes)

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import re
 import typing as t
-from datetime import datetime, timedelta, timezone
+from datetime import datetime, timedelta
 
 from ...module_utils.cluster.gossip.advice_generated import ADVICE
 from ...module_utils.cluster.gossip.members import ALLOWED_SKEW_S
@@ -21,6 +21,7 @@ from ...module_utils.cluster.gossip.view import ALLOWED_LAG_BYTES
 from ...module_utils.common import server_traits, space
 from ...module_utils.common.errors import Playbook
 from ...module_utils.common.http.certificate import CertificateFacts, ends_now, ends_soon, format_time_left
+from ...module_utils.common.times import parse_iso
 from ...module_utils.config.plan_types import Plan
 from ...module_utils.deploy.reports import overview
 from ...module_utils.deploy.reports.overview import BAD, DOUBTFUL, GOOD, PLAIN
@@ -44,8 +45,6 @@ _PARTS = (
 _POINTER = re.compile(r" The (?:problems and their )?remedies are listed above\.")  # true in the terminal only
 # The banner says these in words.
 _SILENCE = ("no-answer", "not-running", "machine-unreachable", "no-quorum", "no-master", QUORUM_UNKNOWN)
-# The last one is also reported for a refused password, after which nothing more is asked.
-_TIME = "%Y-%m-%dT%H:%M:%SZ"
 
 
 def render(gossip: ClusterFacts, plan: Plan, *, asked: datetime, **more: t.Any) -> str:
@@ -68,7 +67,7 @@ def view(
     """Return the content of the HTML report as plain data.
 
     ``turns``: machine and ``watched`` of each restart, in their order, and of the time after; ``failure``: of the play.
-    ``backups``: as es_jobs returns them. ``operation``: ``title``, ``facts`` and ``to_do`` of one such as a restore.
+    ``backups``: the facts of a review. ``operation``: ``title``, ``facts`` and ``to_do`` of one such as a restore.
     """
     problems = page_parts.describe_problems(overview.drop_symptoms(gossip["problems"]))
     to_do = list(operation["to_do"]) if operation else []
@@ -266,9 +265,9 @@ def _describe_free_space(free: int | None) -> Cell:
 def _describe_expiry(certificate: CertificateFacts | None, asked: datetime) -> Cell:
     if not certificate:
         return _EMPTY
-    ends = datetime.strptime(certificate["not_after"], _TIME)
-    lifetime_s = (ends - datetime.strptime(certificate["not_before"], _TIME)).total_seconds()
-    left_s = (ends.replace(tzinfo=timezone.utc) - asked).total_seconds()
+    ends = parse_iso(certificate["not_after"])
+    lifetime_s = (ends - parse_iso(certificate["not_before"])).total_seconds()
+    left_s = (ends - asked).total_seconds()
     if left_s < 0:
         return "expired", BAD
     text = f"{format_time_left(left_s)} left"
@@ -281,7 +280,7 @@ def _lay_out_timeline(turns: t.Sequence[tuple[str, Watched]]) -> list[View]:
     """Place the restarts on one axis of time, which all bars share."""
     if not turns:
         return []
-    began = [datetime.strptime(watched["began"], _TIME) for _who, watched in turns]
+    began = [parse_iso(watched["began"]) for _who, watched in turns]
     end = max(time + timedelta(seconds=watched["seconds"]) for time, (_who, watched) in zip(began, turns))
     scale = BAR / max(1.0, (end - min(began)).total_seconds())
     restarts = [

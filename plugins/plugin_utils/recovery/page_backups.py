@@ -85,7 +85,7 @@ def render(cluster: str, findings: Findings, *, asked: datetime) -> str:
         "problems": page_parts.describe_problems(findings.problems),
         "keys": _KEYS,
         "timeline": _lay_out_timeline(copies, findings.spans or (), asked.timestamp()),
-        "restorable": list(_list_restorable(cluster, findings.spans)),
+        "restorable": list(_list_restorable(findings.spans)),
         "heads": _HEADS,
         "rows": copies,
         "asked": page_parts.format_moment(asked),
@@ -158,13 +158,13 @@ def _list_unchecked(findings: Findings) -> t.Iterator[str]:
     yield f"Whether the backups are intact now: {Playbook('backup_verify')}"
 
 
-def _list_restorable(cluster: str, spans: t.Sequence[Span] | None) -> t.Iterator[str]:
+def _list_restorable(spans: t.Sequence[Span] | None) -> t.Iterator[str]:
     """Yield the exact time ranges, in the words of the terminal, and the commands of a restore."""
     if spans is not None:
         heading, *ranges = format_spans(spans)
         yield from [f"{heading} {text.strip().replace('  ', ', ')}" for text in ranges] or [heading]
-    yield f"To restore a time: {Playbook('restore', {'restore_until': 'TIME', 'stop_cluster': cluster})}"
-    yield f"To restore a backup: {Playbook('restore', {'backup_name': 'NAME', 'stop_cluster': cluster})}"
+    yield f"To restore a time: {Playbook('restore', {'restore_until': 'TIME'})}"
+    yield f"To restore a backup: {Playbook('restore', {'backup_name': 'NAME'})}"
     yield "A restore drops all later events. Add `--check` first, to see which."
 
 

@@ -96,7 +96,7 @@ def write_report(path: str, page: str) -> None:
         show(f"No HTML report was written, because {full} has the cluster's status. {elsewhere}")
         return
     try:
-        atomic.write(full, page.encode(errors="replace"), mode=0o644, durable=False)
+        atomic.write(full, page.encode(errors="replace"), mode=0o600, durable=False)
     except OSError as error:
         raise TaskFailure(
             f"The HTML report was not written to {path}: {error.strerror}. "
@@ -108,5 +108,5 @@ def write_report(path: str, page: str) -> None:
 def _shows_cluster(path: str) -> bool:
     try:
         return Path(path).is_file() and _OF_CLUSTER.encode() in Path(path).read_bytes()
-    except OSError:  # an unreadable file is no report, as those are readable by all
+    except OSError:  # an unreadable file is not a report of this user
         return False

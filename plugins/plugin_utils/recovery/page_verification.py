@@ -35,6 +35,8 @@ def _make_banner(results: Results, problems: t.Sequence[ProblemFacts], unread: t
     corrupt = [name for name in results.names if results.find_faults(name)]
     if corrupt:
         verdict, tone, lines = "Corruption found", BAD, [f"Corrupt files on {', '.join(corrupt)}."]
+    elif misnumbered := results.list_misnumbered():
+        verdict, tone, lines = "Misnumbered events", BAD, [f"Event numbers go backwards on {', '.join(misnumbered)}."]
     elif problems or unread or not results.names:
         verdict, tone = "Incomplete", BAD if problems else DOUBTFUL
         lines = [f"No corruption was found on {', '.join(results.names)}." if results.names else "No node was read."]

@@ -11,20 +11,31 @@ from ansible.errors import AnsibleError
 
 from ...module_utils.common.errors import ConfigError
 from ...module_utils.recovery.repository import settings
-from ..common.vaulted import decrypt
+from ...module_utils.recovery.restore.stored.stored_task import Access
+from ..common.inventory_variables import Reader
+from ..common.playbook_options import read_given
 
 if t.TYPE_CHECKING:
-    from ..common.action import Action, Result
+    from ..common.action import Action
 
 
-def build_arguments(action: Action, host: str) -> Result:
-    """Return the options of a module that locate the repository; none if the inventory has no repository."""
-    location = decrypt(action.resolve(action.variables.get(settings.LOCATION)))
+def build_access(action: Action, host: str) -> Access | None:
+    """Return how a host opens the repository, as it was at repository_as_of; None if the inventory has none."""
+    location = Reader.of(action).read(settings.LOCATION)
     if not location:
-        return {}
-    arguments = {"repository": settings.locate(action.plan["hosts"][host]), "location": location}
-    given = {name: action.variables[name] for name in settings.VARIABLES if name in action.variables}
+        return None
+    wanted = read_settings(action)
+    return Access(
+        action.plan["cluster_name"],
+        settings.locate(action.plan["hosts"][host]),
+        location=location,
+        as_of=read_given(action.variables, action._templar).read(settings.AS_OF) or "",
+        settings=wanted.to_text() if wanted else "",
+    )
+
+
+def read_settings(action: Action) -> settings.Settings | None:
+    """Return the inventory's settings; None if it has none, or if they cannot be read."""
     with contextlib.suppress(AnsibleError, ConfigError):  # without the vault, the host's own settings have to do
-        if wanted := settings.read_variables(decrypt(action.resolve(given))):
-            arguments["settings"] = wanted.to_text()
-    return arguments
+        return settings.read_variables(Reader.of(action).read_all(settings.VARIABLES))
+    return None

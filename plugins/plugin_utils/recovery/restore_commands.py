@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Names the commands that restore all events: at the top of playbook backups, and where latest is refused."""
+"""Names the commands that restore all events: below the table of playbook backups, and where latest is refused."""
 
 from __future__ import annotations
 
@@ -26,26 +26,33 @@ from ...module_utils.recovery.restore.choice.undo import advise_restore, build_r
 from ...module_utils.recovery.restore.stored import other_logs
 from ...module_utils.recovery.restore.stored.other_logs import OtherLog
 
-# What the step list_stored or check_stored of es_cut has found in the repository; empty if there is none.
+# A ``findings.Listing`` of the repository; empty if there is none.
 Stored = t.Mapping[str, t.Any]
-# Host -> the result of the step list_ends of es_cut; without its key ``ends`` if the logs were not read.
-HostEnds = t.Mapping[str, t.Mapping[str, t.Any]]
+HostEnds = t.Mapping[str, t.Optional[log_ends.Ends]]  # by host; None if its logs were not read
 _Build = t.Callable[[dict[str, str]], Playbook]
 _SINCE = "the events written since the last restore"
 
 
 def format_commands(
-    plan: t.Mapping[str, t.Any], places: lookup.Places, stored: Stored, ends: HostEnds | None = None
+    plan: t.Mapping[str, t.Any],
+    places: lookup.Places,
+    stored: Stored,
+    ends: HostEnds | None = None,
+    *,
+    is_down: bool = False,
 ) -> list[str]:
-    """Return the first lines of playbook backups. If the repository is in doubt, its problem has the first command."""
+    """Return the commands of playbook backups. If the repository is in doubt, its problem has the main one.
+
+    Only if the cluster ``is_down`` do they have its name. Otherwise a restore shows its plan, and asks for that name.
+    """
 
     def build(source: dict[str, str]) -> Playbook:
         """Return the command for a source. The collection does not overwrite a node that somebody else runs."""
-        restore = build_restore(source, plan["cluster_name"], as_of=stored.get("as_of", ""))
-        if not plan.get("is_unmanaged"):
-            return restore
-        variables = {name: value for name, value in restore.variables.items() if name != "stop_cluster"}
-        return Playbook("backup_export", {**variables, "export_path": f"/srv/{plan['cluster_name']}-restored"})
+        cluster, as_of = plan["cluster_name"], stored.get("as_of", "")
+        if plan.get("is_unmanaged"):
+            variables = build_restore(source, "", as_of=as_of).variables
+            return Playbook("backup_export", {**variables, "export_path": f"/srv/{cluster}-restored"})
+        return build_restore(source, cluster if is_down else "", as_of=as_of)
 
     name = _find_latest(places, stored)
     if stored.get("error") or not name:
@@ -67,9 +74,7 @@ def format_commands(
         lines = _format_latest(name, latest, hosts, is_alone=not alternatives)
         lines += [*alternatives, *hosts.format_left_out(name, build)]
     if LogName.parse(stored.get("latest", "")):
-        lines.append(
-            "A name from this table restores only that backup, without the events that were uploaded after it:"
-        )
+        lines.append("A name from the table restores only that backup, without the events that were uploaded after it.")
     return lines
 
 
@@ -86,10 +91,9 @@ class _Hosts(t.NamedTuple):
     def of(cls, ends: HostEnds, places: lookup.Places, stored: Stored, version: str) -> _Hosts:
         """Collect what the hosts have returned."""
         logs, unread = [], []
-        for host, result in ends.items():
-            found = result.get("ends", {})
-            logs += [HostLog(host, log) for log in found.get("logs", ())]
-            if not found.get("is_complete"):
+        for host, found in ends.items():
+            logs += [HostLog(host, log) for log in (found["logs"] if found else ())]
+            if not (found and found["is_complete"]):
                 unread.append(host)
         return cls(logs, unread, places, stored, version)
 

@@ -21,6 +21,7 @@ from ...module_utils.recovery.backup import store
 from ...module_utils.recovery.restore.choice.sources import REPOSITORY
 from ...module_utils.recovery.restore.staging import costs
 from ...module_utils.recovery.restore.staging.blueprint import Blueprint
+from ...module_utils.recovery.restore.steps import node_restore
 from ...module_utils.recovery.restore.steps.run import CONTROLLER, RestoreRun
 from ...module_utils.recovery.restore.stored.stored_files import CORRUPT
 from . import transfer
@@ -117,9 +118,10 @@ class RestoreTransfers:
 
         If the mode says so, its data are DELETED first.
         """
-        delta = self._run.build_delta_option(node, source_host, blueprint)
-        delta.update(only_kept=mode.only_kept, discard=mode.deletes_old_data, discard_index=self._deletes_old_index)
-        return self._run.run_es_restore(node, "copied", delta=delta).get("progress")
+        run = self._run
+        order = run.order_stopped(node) if mode.deletes_old_data else run.order(node)
+        how = node_restore.Mode(mode.only_kept, mode.deletes_old_data, self._deletes_old_index)
+        return run.call(node_restore.stage, order, run.describe_source(source_host, blueprint), how)
 
     def _seal(self, node: NodePlan, source_host: str, blueprint: str) -> bool:
         """Let a node mark its staged files as complete after a transfer; return False if some are still missing."""
@@ -256,7 +258,7 @@ class RestoreTransfers:
         name, there = run.plan.backup, f"{run.backup_directory or store.DIRECTORY}/{self._request.source_cluster}"
         try:
             size = backup_manifest.load(run.fetched_backup).size
-            obstacle = run.run_es_restore(node, "finished", check=True, delta={"room_for": size})["obstacle"]
+            obstacle = run.call(node_restore.explain_no_room, run.order(node), size)
             if not obstacle:
                 notice = f"the restore is complete. Keeping a copy of backup {name}; Ctrl-C ends only that"
                 run.hosts.show(f"{run.host}: {notice}")

@@ -25,32 +25,23 @@ if t.TYPE_CHECKING:
 
 # How long to wait for a host that has a free fork to begin the task, and for one that has begun to finish a step.
 ARRIVAL_S, STEP_S = 15.0, 120.0
+_DEFAULT_FORKS = 5
 _ASKING, _WILLING, _RELOADED, _FAILED = "asking", "willing", "reloaded", "failed"
 
 _Entries = dict[str, dict[str, t.Any]]
 
 
-class Batch(t.NamedTuple):
-    """A batch of ``serial``: its ``first`` host, and how many hosts of the play come ``later``."""
-
-    first: str = ""
-    later: int = 0
-
-    @classmethod
-    def of(cls, hosts: t.Sequence[str], of_play: t.Sequence[str], *, is_shuffled: bool) -> Batch:
-        """In a shuffled play, any host outside the batch may still come."""
-        position = of_play.index(hosts[0]) if hosts[0] in of_play and not is_shuffled else 0
-        return cls(hosts[0], len(set(of_play[position:]) - set(hosts)))
-
-
 class Roster:
-    """The hosts that run one task. ``size``: how many of a batch may. ``at_once``: how many run in parallel."""
+    """The hosts that run one task.
+
+    ``size``: how many of a batch may. ``at_once``: how many run in parallel. ``batch``: the first host of the batch.
+    """
 
     ansible = peer_verdict.ANY_HOSTS  # the start of an ad hoc command for all hosts of the play
 
-    def __init__(self, task: str, host: str, size: int, at_once: int, batch: Batch | None = None) -> None:
+    def __init__(self, task: str, host: str, size: int, at_once: int, batch: str = "") -> None:
         self._note, self._host, self._size, self._at_once = f"reload {task}", host, size, at_once
-        self.batch = batch or Batch()
+        self._batch = batch
 
     @classmethod
     def of(cls, task: t.Any, variables: t.Mapping[str, t.Any], host: str) -> Roster:
@@ -60,11 +51,12 @@ class Roster:
             return cls(name, host, len(variables["groups"]["all"]), 1)
         forks = int(variables.get("ansible_forks") or 1)
         play, name = task.get_play(), f"{task.get_path()} {name}"
-        turn = Batch.of(batch, variables.get("ansible_play_hosts") or batch, is_shuffled=play.order == "shuffle")
-        roster = cls(name, host, 1 if task.run_once else len(batch), min(forks, task.throttle or forks), turn)
+        roster = cls(name, host, 1 if task.run_once else len(batch), min(forks, task.throttle or forks), batch[0])
         sources = [f"--inventory={source}" for source in variables.get("ansible_inventory_sources") or ()]
         become = ["--become"] if task.become else []  # a host on which root logs in may have no sudo
-        roster.ansible = shlex.join(["ansible", *sources, ",".join(play.hosts), *become])
+        size = len(variables.get("ansible_play_hosts") or batch)
+        more_forks = [f"--forks={size}"] if size > min(forks, _DEFAULT_FORKS) else []
+        roster.ansible = shlex.join(["ansible", *sources, ",".join(play.hosts), *more_forks, *become])
         return roster
 
     @contextlib.contextmanager
@@ -73,7 +65,7 @@ class Roster:
             entries: _Entries = notes.load(self._note) or {}
             if self._host in entries:  # the handler runs a second time
                 entries = {host: entry for host, entry in entries.items() if entry["runs"]}
-            own = {"phase": _ASKING, "verdict": None, "runs": True, "batch": self.batch.first}
+            own = {"phase": _ASKING, "verdict": None, "runs": True, "batch": self._batch}
             notes.store(self._note, {**entries, self._host: own})
         try:
             yield
@@ -91,20 +83,16 @@ class Roster:
 
     def _read_others(self) -> _Entries:
         entries: _Entries = notes.load(self._note, is_required=True)
-        return {
-            host: each for host, each in entries.items() if host != self._host and each["batch"] == self.batch.first
-        }
+        return {host: each for host, each in entries.items() if host != self._host and each["batch"] == self._batch}
 
     def list_earlier(self) -> list[Verdict]:
         """Return the verdicts of the hosts that earlier batches have reloaded."""
         entries: _Entries = notes.load(self._note, is_required=True)
-        earlier = {host: entry for host, entry in entries.items() if entry["batch"] != self.batch.first}
+        earlier = {host: entry for host, entry in entries.items() if entry["batch"] != self._batch}
         return _list_verdicts(earlier, _RELOADED)
 
-    def count_coming(self, others: _Entries) -> int:
-        """Count the hosts that cannot have begun yet, because no fork is free."""
-        running = 1 + sum(entry["runs"] for entry in others.values())
-        return max(0, self._size - 1 - len(others)) if running >= self._at_once else 0
+    def _has_free_fork(self, others: _Entries) -> bool:
+        return 1 + sum(bool(entry["runs"]) for entry in others.values()) < self._at_once
 
     def await_peers(self, verdict: Verdict) -> _Entries:
         """Wait until it is known whether the task also reloads the peers that object."""
@@ -117,7 +105,7 @@ class Roster:
                 return True
             if _has_phase(others, _ASKING):
                 return False
-            return len(others) + 1 >= self._size or self.count_coming(others) > 0 or time.monotonic() > deadline
+            return len(others) + 1 >= self._size or not self._has_free_fork(others) or time.monotonic() > deadline
 
         return wait_until(self._read_others, is_known, timeout_s=STEP_S).last
 
@@ -149,10 +137,10 @@ def reload(run: t.Callable[[Result], Result], arguments: Arguments, roster: Rost
             if verdict and not _is_forced(arguments, verdict):
                 others = roster.await_peers(verdict)
                 willing, failed = _list_verdicts(others, _WILLING, _RELOADED), _list_verdicts(others, _FAILED)
-                earlier, coming = roster.list_earlier(), roster.count_coming(others) + roster.batch.later
+                earlier = roster.list_earlier()
                 peer_verdict.check_earlier(verdict, earlier)
                 # In check mode, earlier batches have not reloaded and still object.
-                peer_verdict.check_reload(verdict, [*willing, *earlier], failed, coming)
+                peer_verdict.check_reload(verdict, [*willing, *earlier], failed)
         except ServiceError as error:
             if not is_check:
                 error.hint += f". {peer_verdict.advise_to_reload(str(arguments.get('name')), roster.ansible)}"

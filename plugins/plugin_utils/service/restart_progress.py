@@ -47,7 +47,7 @@ def show_progress(cluster: t.Mapping[str, t.Any], host: str) -> t.Iterator[None]
         while not over.wait(PROGRESS_INTERVAL_S):
             found = view.ClusterView(query.ask(targets, PROGRESS_INTERVAL_S / 2, sweeper), cluster_size)
             for line in progress.lines(found, time.monotonic()):
-                show(f"{host}: {line}")
+                show(f"While {host} restarts: {line}")
 
     thread = threading.Thread(target=follow, daemon=True)
     thread.start()

@@ -24,15 +24,16 @@ from ...module_utils.service.stopping import handover, preparation
 from ...module_utils.service.stopping.peers import OPTIONS
 from ...module_utils.service.stopping.preparation import HandedOver
 from ..cluster import endpoint_hosts
+from ..common.inventory_variables import Reader
 from ..common.remote import notes
 from ..common.terminal import show
-from ..common.vaulted import decrypt
 
 if t.TYPE_CHECKING:
     import ssl
 
     from ...module_utils.cluster.gossip.timeline import Watched
     from ...module_utils.cluster.gossip.view import Target
+    from ..common.admin_login import AdminLogin
 
 WAIT_S = 15.0  # the default of the option wait in cluster
 _SKIPPED = "es_service can make neither a switchover nor the check that no subscription skips events, because {}"
@@ -40,18 +41,15 @@ NO_ENDPOINTS = _SKIPPED.format("the task has no cluster.endpoints. From 20.6 on,
 
 
 class Operator(preparation.Caller):
-    """The user of the database who asks for a switchover and writes the canary, from the inventory's variables.
+    """The user of the database who asks for a switchover and writes the canary, with the inventory's wishes.
 
     ``rehearse`` is called before a switchover. It raises if the stop would be refused, and says if there is one.
     """
 
-    def __init__(self, task_vars: t.Mapping[str, t.Any], templar: t.Any) -> None:
-        def value(name: str) -> t.Any:
-            return decrypt(templar.template(task_vars[name])) if name in task_vars else None
-
+    def __init__(self, task_vars: t.Mapping[str, t.Any], templar: t.Any, login: AdminLogin) -> None:
         super().__init__()
-        self.user = str(value("eventstore_admin_user") or "admin")
-        self.password = str(value("eventstore_admin_password") or "")
+        value = Reader.with_templar(task_vars, templar).read
+        self.user, self.password = login.user, login.password
         self.has_canary = bool((value("eventstore_turn") or {}).get("canary"))
         self.may_skip = _list_groups(value(backlogs.OVERRIDE))
         self.unfiltered = _list_groups(value(backlogs.UNFILTERED))

@@ -19,6 +19,8 @@ from ...module_utils.host.windows import acl, answers, script
 from ...module_utils.host.windows.data_script import Copy
 from ...module_utils.recovery.backup import catalog, keys, node_backup, node_copy, store
 from ...module_utils.recovery.jobs import results
+from ...module_utils.recovery.jobs.host_listing import Noted
+from ...module_utils.recovery.restore.choice.sources import LogQuery
 from ..common.windows_host import FILE, WindowsHost
 from ..recovery import transfer
 from .disk import WindowsDisk
@@ -73,17 +75,15 @@ def make_backup(host: WindowsHost, params: Params) -> dict[str, t.Any]:
         return {**result, "directory": mirror.locate(Path(result["directory"])), "warnings": warnings}
 
 
-def describe_backups(host: WindowsHost, params: Params) -> dict[str, t.Any]:
-    """Do the work of es_backup_info. Windows has no timers, and so no results of jobs."""
-    found: dict[str, t.Any] = {"changed": False, "backups": [], "last": {}, "jobs": {}}
+def describe_backups(host: WindowsHost, query: LogQuery) -> Noted:
+    """List the backups of a host. Windows has no timers, and so no results of jobs."""
+    last = {}
     with open_mirror(host) as mirror:
-        if params["data"]:
-            db = mirror.mount(params["data"], where="data")
+        if query.data:
+            db = mirror.mount(query.data[0], where="data")
             mirror.look(db, ["last-*"])
-            found["last"] = results.read_last(str(db))
-        if not params["brief"]:
-            found["backups"] = catalog.describe(WindowsStore.open(mirror, params["path"], params["cluster"]))
-    return found
+            last = results.read_last(str(db))
+        return Noted(backups=catalog.describe(WindowsStore.open(mirror, query.path, query.cluster)), last=last, jobs={})
 
 
 class WindowsStore(store.Store):

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The certificates of a Windows host: copied to the controller's memory, changed there by es_certificates, sent back.
+"""The certificates of a Windows host: copied to the controller's memory, changed there as on Linux, and sent back.
 
 A new set is written to a directory next to the present one, whose permissions are set and read back before the key is
 sent. Files are transferred, never written by a script, whose text Windows can log. Two renames then exchange the
@@ -20,7 +20,8 @@ from ansible.errors import AnsibleError
 from ...module_utils.common.errors import ConfigError, EventStoreError, Problem
 from ...module_utils.common.paths import normalize_path
 from ...module_utils.config import leftovers
-from ...module_utils.config.certificates import installed, sets
+from ...module_utils.config.certificates import installed, placement, sets
+from ...module_utils.config.certificates.placement import Examination, Place, Replacement, Supply
 from ...module_utils.host.windows import acl, script
 from ..common.windows_host import ABSENT, DIRECTORY, WindowsHost
 from .mirror import Mirror, open_mirror
@@ -30,55 +31,58 @@ _MEMORY = "/dev/shm"  # noqa: S108 -- the mirror is a private directory in it
 _TRUSTED = {acl.ALIASES[alias] for alias in ("BA", "SY", "LS")}
 
 
-class Task(t.NamedTuple):
-    """Replaces the AnsibleModule that the same code gets on Linux."""
-
-    params: dict[str, t.Any]
-    check_mode: bool
-    tmpdir: str
-
-
 def open_private_mirror(host: WindowsHost) -> t.ContextManager[Mirror]:
     """Do as ``open_mirror``, for keys."""
     return open_mirror(host, parent=_MEMORY if os.access(_MEMORY, os.W_OK) else None)
 
 
-def manage(
-    host: WindowsHost,
-    params: t.Mapping[str, t.Any],
-    run: t.Callable[[t.Any], dict[str, t.Any]],
-    *,
-    is_deep: bool = False,
-) -> dict[str, t.Any]:
-    """Do the work of es_certificates. ``run``: the function of that module.
+class _Copy(t.NamedTuple):
+    """The mirrored directory, with the two between which a new set takes its place.
 
-    ``is_deep``: the module also gets the subdirectories of the CAs' directory, and refuses to remove a key in them.
+    ``is_between``: a run was killed between the two renames. ``has_unread_files``: in subdirectories of the CAs.
     """
-    if not params["directory"]:
-        return run(Task(dict(params), host.check_mode, ""))  # which refuses a state that needs a plan
+
+    place: Place
+    directory: Path
+    fresh: Path
+    old: Path
+    is_between: bool
+    has_unread_files: bool
+
+
+def examine(host: WindowsHost, place: Place) -> Examination:
+    """Do as ``placement.examine``, with the set that a node would get."""
     with open_private_mirror(host) as mirror:
-        directory = mirror.mount_file(params["directory"], where="directory")
-        fresh, old = (directory.with_name(f".{directory.name}-{age}") for age in ("new", "old"))
-        remotes = [mirror.locate(path) for path in (directory, fresh, old)]
-        host.prefetch(*map(script.query_kind, remotes))
-        is_between = [host.kind_of(remote) for remote in remotes] == [ABSENT, DIRECTORY, DIRECTORY]
-        may_change = params["state"] == "present" and not host.check_mode
-        if is_between and may_change:
-            mirror.rename(fresh, directory)
-        has_unread_files = _read(
-            mirror, fresh if is_between and not may_change else directory, directory, is_deep=is_deep
-        )
-        mirrored = {**params, "directory": str(directory), "owner": None, "group": None}
-        result = run(Task(mirrored, host.check_mode, str(directory.parent)))
-        if result["changed"] and params["state"] == "present" and has_unread_files:
-            return manage(host, params, run, is_deep=True)  # the module has changed only the mirror
-        if result["changed"] and may_change:
-            _install(mirror, installed.read(str(directory)), directory, fresh, old)
-        elif is_between and may_change:
-            mirror.remove_scratch(old)
-        if "fault" in result:
-            result["fault"] = mirror.translate(result["fault"])
-        return {**result, "changed": result["changed"] or (is_between and params["state"] == "present")}
+        found = placement.examine(_copy(mirror, place, may_change=False, is_deep=False).place)
+        return found._replace(fault=mirror.translate(found.fault))
+
+
+def replace(host: WindowsHost, place: Place, supply: Supply, *, is_deep: bool = False) -> Replacement:
+    """Do as ``placement.replace``. ``is_deep``: also read the subdirectories of the CAs, whose keys must stay."""
+    may_change = not host.check_mode
+    with open_private_mirror(host) as mirror:
+        copy = _copy(mirror, place, may_change=may_change, is_deep=is_deep)
+        done = placement.replace(copy.place, supply, check=host.check_mode)
+        if done.is_changed and copy.has_unread_files:
+            return replace(host, place, supply, is_deep=True)  # only the mirror has changed
+        if done.is_changed and may_change:
+            _install(mirror, installed.read(str(copy.directory)), copy.directory, copy.fresh, copy.old)
+        elif copy.is_between and may_change:
+            mirror.remove_scratch(copy.old)
+        return done._replace(is_changed=done.is_changed or copy.is_between)
+
+
+def _copy(mirror: Mirror, place: Place, *, may_change: bool, is_deep: bool) -> _Copy:
+    directory = mirror.mount_file(place.directory, where="directory")
+    fresh, old = (directory.with_name(f".{directory.name}-{age}") for age in ("new", "old"))
+    remotes = [mirror.locate(path) for path in (directory, fresh, old)]
+    mirror.host.prefetch(*map(script.query_kind, remotes))
+    is_between = [mirror.host.kind_of(remote) for remote in remotes] == [ABSENT, DIRECTORY, DIRECTORY]
+    if is_between and may_change:
+        mirror.rename(fresh, directory)
+    has_unread_files = _read(mirror, fresh if is_between and not may_change else directory, directory, is_deep=is_deep)
+    mirrored = place._replace(directory=str(directory), owner=None, group=None, scratch=str(directory.parent))
+    return _Copy(mirrored, directory, fresh, old, is_between, has_unread_files)
 
 
 def find_secrets(host: WindowsHost, search: leftovers.Search) -> leftovers.Secrets:

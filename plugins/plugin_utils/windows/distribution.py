@@ -23,10 +23,12 @@ from ...module_utils.common.errors import DistributionError, EventStoreError, Ho
 from ...module_utils.common.paths import explain_bad_path
 from ...module_utils.database.data_directory import INDEX_MAP, is_database
 from ...module_utils.deploy.software import installed
-from ...module_utils.deploy.software.archive import check_checksum, check_url, open_archive
+from ...module_utils.deploy.software.archive import check_url
 from ...module_utils.deploy.software.installed import MARKER, TEMPORARY
+from ...module_utils.deploy.software.task import DIFF_TITLES
 from ...module_utils.host.windows import acl, answers, data_script, network, nssm, script, services
 from ..common.windows_host import ABSENT, DIRECTORY, FILE, WindowsHost, format_command_line, refuse_options
+from ..deploy import server_archive
 from . import programs as single_files
 
 Params = t.Mapping[str, t.Any]
@@ -80,7 +82,7 @@ class Distribution:
                 self._remove(path)
         before: dict[str, t.Any] = {"versions": removed, "directories": []}
         changed = bool(unpacks or missing or lacking or removed)
-        return {"changed": changed, "removed": removed, "diff": {"before": before, "after": after}}
+        return {"changed": changed, "removed": removed, "diff": {**DIFF_TITLES, "before": before, "after": after}}
 
     def _prefetch(self) -> None:
         """Ask in one start of PowerShell what is needed whether the version is installed or not."""
@@ -191,23 +193,22 @@ class Distribution:
 
     def _unpack(self, path: str, missing: t.Sequence[str]) -> list[str]:
         """Check the archive and, unless in check mode, transfer and unpack it; return its top-level entries."""
-        check_checksum(path, self._checksum)
-        with open_archive(path) as archive:
-            archive.require_zip(self._executable, ntpath.basename(self._home))
-            archive.require(self._executable)
-            archive.require_version(ntpath.basename(self._home))
-            for entry in archive.entries:
-                if entry.kind == "link" or explain_bad_path(ntpath.join(self._home, *entry.path), windows=True):
-                    raise DistributionError(
-                        f"has {entry}, which is not a file name on Windows, or is a link",
-                        where=path,
-                        hint="Nothing was unpacked. Check that the archive is for Windows",
-                    )
-            entries, top, size = archive.top_level(), archive.top, archive.size
+        version = ntpath.basename(self._home)
+        archive = server_archive.read(
+            server_archive.Wanted(path, self._checksum, self._executable, version, is_for_windows=True)
+        )
+        for entry in archive.paths:
+            if entry in archive.links or explain_bad_path(ntpath.join(self._home, *entry.split("/")), windows=True):
+                raise DistributionError(
+                    f"has {entry}, which is not a file name on Windows, or is a link",
+                    where=path,
+                    hint="Nothing was unpacked. Check that the archive is for Windows",
+                )
+        entries = archive.top_level
         if not self._host.check_mode:
             # Without a manager, only a wrapper can run a node up to 5.x.
             has_logs = network.MANAGER_PROGRAM in entries or bool(self._params["programs"] and self._is_before_20_6)
-            self._transfer_and_unpack(path, top, size, missing, has_logs=has_logs)
+            self._transfer_and_unpack(path, archive.top, archive.size, missing, has_logs=has_logs)
         return entries
 
     def _transfer_and_unpack(self, path: str, top: str, size: int, missing: t.Sequence[str], *, has_logs: bool) -> None:
@@ -281,7 +282,7 @@ class Distribution:
             raise DistributionError(f"expected no database in it, found one in {found}", where=self._home, hint=hint)
         if not self._host.check_mode:
             self._remove(self._home)
-        diff = {"before": {"versions": [self._home]}, "after": {"versions": []}}
+        diff = {**DIFF_TITLES, "before": {"versions": [self._home]}, "after": {"versions": []}}
         return {"changed": True, "removed": [self._home], "diff": diff}
 
     # -- versions --------------------------------------------------------------------------------------------------

@@ -88,7 +88,7 @@ def replace(task: Task, files: t.Sequence[Desired]) -> list[dict[str, t.Any]]:
                 hint="Nothing was written. Create the directory first",
             )
     contents = {file.path: file_text.encode(file.text.replace("\n", "\r\n")) for file in changed}
-    kept = write(host, contents, backup=task.params["backup"] or any(file.needs_backup for file in changed))
+    kept = write(host, contents, backup=task.params["backup"])
     version = task.params.get("version")
     # The service of a manager has an account that may lack permissions.
     if not version or server_traits.traits(version).managers:

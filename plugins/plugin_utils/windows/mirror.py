@@ -24,6 +24,7 @@ from ...module_utils.common.errors import EventStoreError, HostError, ServiceErr
 from ...module_utils.database import contents, data_directory, disk, gate, move_aside
 from ...module_utils.host.windows import answers, data_script, script
 from ...module_utils.host.windows.data_script import Copy, Entry
+from ...module_utils.service.starting.survey import Unanswered
 from ..common.windows_host import FILE, WindowsHost
 
 # The files of a node's log whose ends are read.
@@ -44,6 +45,8 @@ def open_mirror(host: WindowsHost, *, parent: str | None = None) -> t.Iterator[M
         try:
             with mirror.held:
                 yield mirror
+        except Unanswered:  # its question has the paths of the host
+            raise
         except EventStoreError as error:
             problem, where, hint = map(mirror.translate, (error.problem, error.where, error.hint))
             raise type(error)(problem, where=where, hint=hint, codes=error.codes) from None

@@ -11,6 +11,7 @@ import importlib.util
 import typing as t
 
 from ...module_utils.common.errors import DistributionError, HostError, Problem
+from ...module_utils.deploy.software.host_updates import HostUpdates
 from ...module_utils.host.windows import data_script
 
 if t.TYPE_CHECKING:
@@ -40,45 +41,42 @@ def check_collection(machines: t.Sequence[str]) -> Problem | None:
     return Problem("not-for-windows", text, hint, ", ".join(machines))
 
 
-def install_updates(host: WindowsHost, params: t.Mapping[str, t.Any], step: Step) -> Result:
-    """Do the work of es_patch. ``step`` runs an action on the same host."""
-    missing = check_collection([host.name]) if params["update"] or params["reboot_timeout"] else None
-    if missing:
-        raise HostError.of(missing)
-    if params["reboot_timeout"] and not host.check_mode:
-        _run(step, "win_reboot", host, reboot_timeout=params["reboot_timeout"])
-        _require_installed(host, step, params["installed"] or ())
-    found, is_postponed = _update(host, step) if params["update"] else ({}, False)
-    reasons = _find_reboot_reasons(host) or (["Windows Update asks for it"] if found.get("reboot_required") else [])
-    if params["verify"] and reasons:
-        raise DistributionError(f"the host still has to reboot: {'; '.join(reasons)}", hint="Run it again")
-    titles = sorted(update["title"] for update in (found.get("updates") or {}).values())
-    updates = [] if is_postponed and not host.check_mode else titles
-    return {
-        "changed": bool(updates or params["reboot_timeout"]),
-        "updates": updates,
-        "after_reboot": titles if is_postponed else [],
-        "reboot": reasons,
-        "held": [],
-        "kept_back": [],
-        **dict.fromkeys(("pinned_release", "unattended_reboot", "not_booted"), ""),
-        "diff": {"before": "", "after": "".join(f"{title}\n" for title in updates)},
-    }
+def update(host: WindowsHost, step: Step, *, installs: bool, check: bool) -> HostUpdates:
+    """Do as ``host_updates.update`` with the critical updates, security updates and update rollups.
 
-
-def _update(host: WindowsHost, step: Step) -> tuple[Result, bool]:
-    """Install the updates. Return the result of win_updates, and whether they have to wait for a pending reboot."""
-    found = _run(step, "win_updates", host, state="searched")
+    ``step`` runs an action on the same host.
+    """
+    found = _search(host, step) if installs else {}
     is_postponed = bool(found.get("updates") and found.get("reboot_required"))  # win_updates would refuse
-    if found.get("updates") and not is_postponed and not host.check_mode:
+    if found.get("updates") and not is_postponed and not check:
         found = _run(step, "win_updates", host, state="installed", reboot=False)
-    return found, is_postponed
+    reasons = _find_reboot_reasons(host) or (["Windows Update asks for it"] if found.get("reboot_required") else [])
+    titles = sorted(each["title"] for each in (found.get("updates") or {}).values())
+    return HostUpdates([] if is_postponed and not check else titles, reasons, titles if is_postponed else [])
+
+
+def reboot(host: WindowsHost, step: Step, timeout_s: int, installed: t.Collection[str]) -> None:
+    """Reboot the host, and check that the updates with these titles have survived that."""
+    _require_collection(host)
+    if not host.check_mode:
+        _run(step, "win_reboot", host, reboot_timeout=timeout_s)
+        _require_installed(host, step, installed)
+
+
+def _require_collection(host: WindowsHost) -> None:
+    if missing := check_collection([host.name]):
+        raise HostError.of(missing)
+
+
+def _search(host: WindowsHost, step: Step) -> Result:
+    _require_collection(host)
+    return _run(step, "win_updates", host, state="searched")
 
 
 def _require_installed(host: WindowsHost, step: Step, titles: t.Collection[str]) -> None:
     """Raise DistributionError if Windows offers one of these updates again: it undoes one that fails in the boot."""
-    found = _run(step, "win_updates", host, state="searched") if titles else {}
-    pending = sorted(update["title"] for update in (found.get("updates") or {}).values() if update["title"] in titles)
+    found = _search(host, step) if titles else {}
+    pending = sorted(each["title"] for each in (found.get("updates") or {}).values() if each["title"] in titles)
     if pending:
         raise DistributionError(
             f"installed updates are still pending after the reboot: {', '.join(pending)}",
@@ -91,9 +89,7 @@ def _run(step: Step, name: str, host: WindowsHost, **arguments: object) -> Resul
     """Run an action of ansible.windows; raise DistributionError if it, or one of its updates, fails."""
     result = step(f"ansible.windows.{name}", arguments)
     updates = (result.get("updates") or {}).values()
-    failed = [
-        f"{update['title']}: {update.get('failure_msg')}" for update in updates if "failure_hresult_code" in update
-    ]
+    failed = [f"{each['title']}: {each.get('failure_msg')}" for each in updates if "failure_hresult_code" in each]
     if result.get("failed") or result.get("unreachable") or failed:
         why = "; ".join(filter(None, [result.get("msg"), *failed]))
         raise DistributionError(f"{name} has failed: {why}", where=host.name, hint="Fix the cause, and run it again")

@@ -13,9 +13,9 @@ from ansible.errors import AnsibleError
 from ...module_utils.common import server_traits
 from ...module_utils.common.errors import EventStoreError, Problem
 from ...module_utils.config.plan_types import MachinePlan, read_home_version
-from ...module_utils.deploy.software.archive import open_archive
 from ...module_utils.host.windows import network, script, services
 from ..common.windows_host import FILE, WindowsHost, format_command_line
+from ..deploy import server_archive
 
 # The newest of the three files of the Visual C++ runtime that duckdb.dll imports; librdkafka brings the other two.
 RUNTIME = "vcruntime140_1.dll"
@@ -106,11 +106,7 @@ def _has_file(host: WindowsHost, machine: MachinePlan, name: str, *, installed: 
         return host.kind_of(ntpath.join(software["home"], name)) == FILE
     if not software["archive"] or "://" in software["archive"]:
         return None
-    # es_preflight reports an archive that cannot be read, or has no node.
-    with (
-        contextlib.suppress(AnsibleError, EventStoreError, OSError),
-        open_archive(host.find_file(software["archive"])) as archive,
-    ):
-        archive.require(software["executable"])
-        return name.lower() in map(str.lower, archive.top_level())
+    with contextlib.suppress(AnsibleError, EventStoreError):  # preflight reports an archive that does not fit
+        wanted = server_archive.Wanted.of(software, host.find_file(software["archive"]), is_for_windows=True)
+        return name.lower() in map(str.lower, server_archive.read(wanted).top_level)
     return None

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import ntpath
 import typing as t
@@ -16,7 +17,10 @@ from ...module_utils.config.options import VERSIONS
 from ...module_utils.config.settings import Settings, Unknown, build_settings
 from ...module_utils.database import history_marker, index_directory, move_aside, ownership
 from ...module_utils.database.data_directory import MARK, is_known_file
+from ...module_utils.recovery.backup import catalog
+from ...module_utils.recovery.restore.choice.sources import LogQuery
 from ...module_utils.recovery.restore.steps import node_restore
+from ...module_utils.recovery.restore.steps.node_restore import Look, Order, Outcome
 from ...module_utils.service.starting import holds
 from ...module_utils.service.starting.place import make_place
 from ..common.windows_host import WindowsHost
@@ -27,35 +31,50 @@ from .mirror import LOG, Mirror, open_mirror
 from .servers import parse_options
 
 
-def restore_node(host: WindowsHost, params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
-    """Do the work of es_restore."""
-    given = {"options": {}, "environment": {}, "hold_owner": "", **params}
+def look(host: WindowsHost, query: LogQuery, orders: t.Sequence[Order]) -> Look:
+    """Do as ``node_restore.look``. Staged files are not reported, because each run checks them again."""
+    for order in orders:
+        with _open_target(host, order) as (_mirror, target):
+            node_restore.require_would_keep_data(target, is_whole_cluster=True)
     with open_mirror(host) as mirror:
-        db, index = mount_data(mirror, given)
-        config = str(mirror.mount_file(given["config"], where="config")) if given["config"] else None
+        return Look(catalog.describe(WindowsStore.open(mirror, query.path, query.cluster)))
+
+
+def restore_backup(host: WindowsHost, order: Order, *, only_copies: bool = False) -> Outcome:
+    with _open_target(host, order) as (mirror, target):
+        done = node_restore.put_backup(target, only_copies=only_copies, check=host.check_mode)
+        return done._replace(previous=mirror.translate(done.previous))
+
+
+def finish(host: WindowsHost, order: Order) -> bool:
+    with _open_target(host, order) as (_mirror, target):
+        return node_restore.record_end(target, check=host.check_mode)
+
+
+@contextlib.contextmanager
+def _open_target(host: WindowsHost, order: Order) -> t.Iterator[tuple[Mirror, node_restore.Target]]:
+    with open_mirror(host) as mirror:
+        db, index = mount_data(mirror, {"data": order.data, "index": order.index})
+        config = str(mirror.mount_file(order.config, where="config")) if order.config else ""
         mirror.look(db, LOG)
         # In this order they are written: of a restore that is killed between two of them, the next run must know.
         notes = [holds.locate_restore(config), db / MARK, history_marker.locate_marks_note(config)] if config else []
         mirror.watch(*(notes or [db / MARK]))
-        target = node_restore.Target(
-            {**given, "data": str(db), "index": str(index), "config": config},
-            WindowsStore.open(mirror, given["path"], given["cluster"]["name"]),
-            WindowsNode(mirror, given, db, index),
-        )
-        result = node_restore.run(target, check=host.check_mode)
-        return {**result, "previous": mirror.translate(result["previous"])} if "previous" in result else result
+        mirrored = order._replace(data=str(db), index=str(index), config=config)
+        backups = WindowsStore.open(mirror, order.path, order.cluster["name"])
+        yield mirror, node_restore.Target(mirrored, backups, WindowsNode(mirror, order, db, index))
 
 
 class WindowsNode:
     """A ``Node`` of a Windows host. Its JSON files and its master keys are not read."""
 
-    def __init__(self, mirror: Mirror, given: t.Mapping[str, t.Any], db: Path, index: Path) -> None:
-        self._mirror, self._given, self._db, self._index = mirror, given, db, index
+    def __init__(self, mirror: Mirror, order: Order, db: Path, index: Path) -> None:
+        self._mirror, self._order, self._db, self._index = mirror, order, db, index
 
     @functools.cached_property
     def _text(self) -> str:
         """The content of the node's file; empty if it has none."""
-        return (read_file_text(self._mirror.host, self._given["config"]) or "") if self._given["config"] else ""
+        return (read_file_text(self._mirror.host, self._order.config) or "") if self._order.config else ""
 
     def require_safe_index(self) -> None:
         names = [entry.name for entry in self._mirror.look(self._index) if not entry.is_directory]
@@ -63,19 +82,19 @@ class WindowsNode:
             raise ServiceError.of(problem)
 
     def require_own(self) -> None:
-        mirror, config, text = self._mirror, self._given["config"], self._text
+        mirror, config, text = self._mirror, self._order.config, self._text
         place = make_place(parse_options("database", VERSIONS[-1], text, config), config) if text else None
         in_use = ownership.Directories(place.db, place.index) if place else None
         planned = ownership.Directories(mirror.locate(self._db), mirror.locate(self._index))
         ownership.require_own(planned, in_use, None, WindowsPaths(mirror), node_restore.REFUSED)
 
     def read_settings(self, options: t.Mapping[str, t.Any] | None = None) -> Settings:
-        given = self._given
+        order = self._order
         if options:
-            return build_settings(given["version"], options, given["environment"])
+            return build_settings(order.version, options, order.environment)
         found = {} if document.is_blank(self._text) else document.load_first_mapping(self._text)
-        file = Unknown(f"{given['config']}, which is not a YAML mapping") if found is None else found
-        return build_settings(given["version"], file, given["environment"], where=str(given["config"]))
+        file = Unknown(f"{order.config}, which is not a YAML mapping") if found is None else found
+        return build_settings(order.version, file, order.environment, where=str(order.config))
 
     def read_keys(self, settings: Settings) -> None:  # noqa: ARG002 -- as in Node
         return None

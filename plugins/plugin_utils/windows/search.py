@@ -30,6 +30,7 @@ from ...module_utils.config.options import OptionSet, option_set
 from ...module_utils.deploy.find_servers import (
     ANSWER_S,
     PATH_OPTIONS,
+    HostServers,
     collect_addresses,
     convert_strings,
     find_single_address,
@@ -108,11 +109,11 @@ def _is_path(name: str, value: object) -> bool:
     return bool(PATH_OPTIONS.fullmatch(name) and value and isinstance(value, str) and not is_searched)
 
 
-def find_servers(host: WindowsHost, ip: str, *, anywhere: bool) -> Facts:
-    """Return the result of es_servers. ``anywhere``: as its option search."""
+def find_servers(host: WindowsHost, ip: str, *, anywhere: bool) -> HostServers:
+    """Do as ``find_servers.survey_host``."""
     machine = Machine(host)
     found = search_servers(ip, search=anywhere, list_servers=machine.list_servers)
-    return {"changed": False, **found, "stopped": machine.report_stopped_services()}
+    return {**found, "stopped": machine.report_stopped_services(), "volume": None}
 
 
 def has_writer(host: WindowsHost, directory: str) -> bool:

@@ -227,10 +227,15 @@ class WindowsService:
         if all(time <= self._server.found.started for time in written.values()):  # it has started with them
             return
         try:
-            self._server.check_files()
+            unknown = self._server.check_files()
         except ConfigError as error:
             problem = next_start.report_config(error, self._config)
             raise ServiceError.of(replace(problem, text=f"not stopped: {problem.text}", where=self._name)) from error
+        if unknown and written.get(self._config, "") > self._server.found.started:
+            self._result.warnings.append(
+                f"{self._config} has changed, and has options that this collection does not know: "
+                f"{', '.join(unknown)}. If {self._name} does not start again, correct or remove them"
+            )
 
     def _find_next_folder(self) -> str:
         """Return the directory of the program if the next start changes it; else empty."""
@@ -433,6 +438,8 @@ class WindowsService:
             self._server.found = replace(self._server.found, settings=settings)
             return
         self._await_one_of(())
+        if self._is_hung_manager():
+            self._kill_manager(permitted, mode)
         if self._server.found.runs:
             hint = f"{self._restore_start_mode(mode)}. Read its log and the event log of the host"
             self._require_state(rans[-1], (services.STOPPED, None), hint)
@@ -454,6 +461,33 @@ class WindowsService:
                 f"{self._name} has stopped, but its database nodes still listen on {ports}. Stop them on the host "
                 "before you change their files or software"
             )
+
+    def _is_hung_manager(self) -> bool:
+        """Tell whether the service is a manager that still has a process, and does not answer."""
+        if self._is_node:
+            return False
+        effective = self._files.in_use.effective
+        if not (self._server.found.runs and self._server.found.pid and effective):
+            return False
+        try:
+            readiness.ask(self._find_contact(effective))
+        except GossipError:
+            return True
+        return False
+
+    def _kill_manager(self, permitted: permission.Permission, mode: str) -> None:
+        """End a manager and its nodes, as systemd does after a timeout. Windows itself would wait for ever."""
+        found = self._server.found
+        kill = services.end_process_tree(t.cast(int, found.pid))
+        if isinstance(permitted, guard.Claimed) and found.state == services.RUNNING:
+            try:
+                permitted.send([kill])  # its nodes still serve, and the cluster may have come to need them
+            except ServiceError:
+                self._restore_start_mode(mode)
+                raise
+        else:
+            self._change(kill)
+        self._await_one_of(())
 
     def _restore_start_mode(self, mode: str) -> str:
         """Undo the disabling after a failed stop, unless the service is on its way down for good; say what it is."""

@@ -1,16 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 - name: Check the certificates of all hosts
-  eventstore.cluster.es_certificates:
-    state: checked
-  when: preflight_plan.hosts.values() | selectattr('certificates') | length > 0
+  eventstore.cluster.es_step: {run: certificates.check}
   run_once: true
-  register: certificates_checked
 
 - name: Check that the private key exists on this host
-  eventstore.cluster.es_certificates:
-    part: authorities # the present certificate stays
-  check_mode: true
-  changed_when: false
-  any_errors_fatal: true # no machine is changed if one has a problem
-  when: inventory_hostname in certificates_checked.keyless | default([])
+  eventstore.cluster.es_step: {run: certificates.require_key}
+  any_errors_fatal: true # no host is changed if one has a problem

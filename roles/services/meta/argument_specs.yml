@@ -74,7 +74,7 @@ argument_specs:
       stop_wait: *stop_wait
   data:
     short_description: Delete a host's data, if confirmed
-    description: Deletes databases and indexes with M(eventstore.cluster.es_data), unless a host in the play has already failed.
+    description: Deletes databases and indexes, unless a host in the play has already failed.
     options:
       database_remove_data:
         description: Set this to the cluster name to delete the data. If it is not set, the data is kept. Any other name is an error.

@@ -2,14 +2,11 @@
 ---
 # What runs beside the services of a machine, after they have been removed.
 - name: Remove the timers of this host
-  eventstore.cluster.es_timers:
-    schedules: {}
+  eventstore.cluster.es_step: {run: timers.remove}
   when: __services_has_timers or __services_may_have_timers
 
 - name: Remove the settings of the backup repository, whose backups stay
-  eventstore.cluster.es_repository:
-    state: absent
-  when: __services_host.platform == 'linux'
+  eventstore.cluster.es_step: {run: repository.remove}
 
 - name: Remove the needrestart exceptions
   eventstore.cluster.es_config:

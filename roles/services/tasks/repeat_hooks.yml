@@ -3,7 +3,7 @@
 # For finish_hooks.yml. The marker is already on the host.
 - name: Run the operator's tasks before the stop again
   ansible.builtin.include_tasks: "{{ services_file }}"
-  loop: "{{ services_hooks.files.before }}"
+  loop: "{{ services_hooks.before }}"
   loop_control:
     loop_var: services_file
 

@@ -13,10 +13,7 @@
         preflight_playbook: site
 
     - name: Install the software, and write the files
-      eventstore.cluster.es_machine:
-        parts: [software, certificates, files]
+      eventstore.cluster.es_step: {run: deploy.install}
 
 - name: Start the services, and remove the staged files
   ansible.builtin.import_tasks: deploy.yml
-  vars:
-    services_parts: [files, services]

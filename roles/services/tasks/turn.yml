@@ -1,52 +1,24 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# The turn of a machine in a roll, with what eventstore_turn asks for. What fails here fails the machine, and no other one is stopped.
-- name: Run maintenance and its hooks on this host
+# The turn of one host: decide, hooks, work, hooks. A failure ends the playbook, so that no other host is stopped.
+#
+# A playbook first assigns a Turn to each host (plugins/plugin_utils/service/schedule.py), and then imports take_turns.yml, which runs this file.
+# take_over and scale have their own order of hosts, and run this file themselves.
+# services_work is the task file that stops and starts the services: one of this role, or tasks/NAME.yml of the playbooks.
+# services_decides and services_fails can name steps of the playbook that add to turn.decide and turn.fail.
+# The quorum does not depend on this file: es_service checks each stop.
+- name: Take the turn of this host
   block:
-    - name: Check that the cluster acknowledges writes, before the stop
-      eventstore.cluster.es_canary: &canary
-        cluster: "{{ services_canary | default(preflight_plan.cluster) }}"
-        user: "{{ eventstore_admin_user | default(omit) }}"
-        password: "{{ eventstore_admin_password | default(omit) }}"
-      when: eventstore_turn.canary | default(false)
+    - name: Decide whether this host takes its turn now
+      eventstore.cluster.es_step:
+        run: "{{ services_decides | default('turn.decide') }}"
+      register: services_turn
 
-    - name: Run the operator's tasks before the stop
-      ansible.builtin.import_tasks: before_hooks.yml
-
-    - name: Record that the hooks before the stop have succeeded
-      ansible.builtin.set_fact:
-        services_hooks: "{{ services_hooks | combine({'is_in_before': false}) }}"
-
-    - name: Restart this host's services, or run its maintenance tasks
-      ansible.builtin.include_tasks: "{{ services_middle | default('service.yml') }}"
-
-    - name: Record that the restart is done, for the report of a later failure
-      ansible.builtin.set_fact:
-        services_hooks: "{{ services_hooks | combine({'is_restarted': true}) }}"
-
-    - name: Check that the cluster acknowledges writes, after the restart
-      eventstore.cluster.es_canary: *canary
-      when: eventstore_turn.canary | default(false)
-
-    - name: Run the operator's tasks after the restart
-      ansible.builtin.import_tasks: after_hooks.yml
+    - name: Do the work, between the operator's hooks if there are any
+      ansible.builtin.include_tasks: "{{ 'with_hooks.yml' if services_turn.has_hooks else services_work }}"
+      when: services_turn.is_now
   rescue:
-    - name: Record for the next run that a hook has failed before the stop
-      eventstore.cluster.es_hooks:
-        state: begun
-        has_before_failed: true
-      when: services_hooks.is_in_before | default(false)
-
-    - name: Collect a support bundle for the failure
-      eventstore.cluster.es_collect:
-        path: "{{ eventstore_turn.support }}"
-        user: "{{ eventstore_admin_user | default(omit) }}"
-        password: "{{ eventstore_admin_password | default(omit) }}"
-      register: services_support
-      when: eventstore_turn.support | default('') != ''
-      failed_when: false
-
-    - name: Report the failure
-      ansible.builtin.import_tasks: pass_failure_on.yml
-      vars:
-        services_where: "{{ ' What explains it is in ' ~ services_support.archive if services_support.archive is defined else '' }}"
+    - name: Show the cluster, and stop the playbook
+      eventstore.cluster.es_step:
+        run: "{{ services_fails | default('turn.fail') }}"
+      any_errors_fatal: true

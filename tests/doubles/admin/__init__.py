@@ -159,6 +159,8 @@ class Nodes:
         if asked.path.startswith("/streams/$authorization-policy-settings"):
             entries = [{"data": json.dumps({"streamAccessPolicyType": self.policy})}]
             return (200, {"entries": entries}) if self.policy else (404, None)
+        if asked.path.endswith(("/metadata", "/$users-password-notifications")):
+            return 201, None
         if self.is_modern:
             return 404, None  # without EnableAtomPubOverHttp
         if asked.method == "POST":

@@ -37,7 +37,7 @@ def make_plan(voters: int = 3, **more: object) -> t.Any:
 
 
 def inspect_hosts(stopped: t.Container[str] = ()) -> t.Any:
-    """Return what es_preflight sees on each host."""
+    """Return what preflight sees on each host."""
     looks = {}
     for host in HOSTS:
         nodes = [{"name": "database", "running": host not in stopped, "has_data": True, "is_ours": True}]

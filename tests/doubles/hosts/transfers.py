@@ -73,12 +73,19 @@ class Transfers:
         on("es1", f"{copy % ADDRESSES['es2']} & {copy % ADDRESSES['es3']}; wait $!")
 
     def play(self, hosts: str, state: str) -> Played:
-        """Run es_restore with this state; the seconds are those of its task alone."""
-        arguments = {"name": "es/database", "backup": self._name, "state": state, "data": DATA, "version": "3.4.0"}
-        way = {"fetch": "backups"} if state == "fetched" else {"origin": {"host": "es1"}}
-        cluster = {"name": "orders", "endpoints": [f"{ADDRESSES['es1']}:2113"]}
+        """Let the backup be fetched or received, as playbook scale does; the seconds are those of that task alone."""
+        way = (
+            {"run": "seed.fetch", "relay": "backups"}
+            if state == "fetched"
+            else {"run": "seed.receive", "origin": "es1"}
+        )
+        planned = {"nodes": [{"name": "database", "options": {"Db": DATA}}]}
+        plan = {"version": "3.4.0", "cluster": {"name": "orders"}, "hosts": dict.fromkeys(ADDRESSES, planned)}
         clock = {"ansible.builtin.debug": {"msg": "clock {{ now().timestamp() }}"}, "run_once": True}
-        task = {"eventstore.cluster.es_restore": {**arguments, **way, "cluster": cluster}}
+        task = {
+            "eventstore.cluster.es_step": {**way, "backup": f"{BACKUPS}/{self._name}"},
+            "vars": {"preflight_plan": plan},
+        }
         self.company.write(
             "play.yml", json.dumps([{"hosts": hosts, "gather_facts": False, "tasks": [clock, task, clock]}])
         )

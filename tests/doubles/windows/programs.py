@@ -276,6 +276,14 @@ def _net(machine: Machine, _program: str, arguments: list[str]) -> Done:
     return Done(0, (texts.STOPPED if verb == "stop" else texts.STARTED)[locale].format(name) + "\r\n\r\n")
 
 
+def _taskkill(machine: Machine, _program: str, arguments: list[str]) -> Done:
+    if [each.upper() for each in arguments[:-1]] != ["/F", "/T", "/PID"]:
+        raise NotUnderstood(f"taskkill {' '.join(arguments)}")
+    if not machine.setting("elevated"):
+        return Done(1, "", "ERROR: Access is denied.\r\n")
+    return Done() if services.kill_tree(machine, int(arguments[-1])) else Done(128, "", "ERROR: not found.\r\n")
+
+
 KEY = r"hklm\system\currentcontrolset\services" + "\\"
 
 
@@ -485,5 +493,6 @@ PROGRAMS: dict[str, t.Callable[[Machine, str, list[str]], Done]] = {
     "netstat.exe": _netstat,
     "robocopy.exe": _copy_tree,
     "route.exe": _route,
+    "taskkill.exe": _taskkill,
     "whoami.exe": _whoami,
 }

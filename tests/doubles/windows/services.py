@@ -229,7 +229,21 @@ def stop(machine: Machine, name: str) -> int:
     dependants = (find(machine, each) for each in found[1].get("dependants", []))
     if any(each and process(each[1]) for each in dependants):  # docs: ControlService
         return DEPENDANTS_RUN
+    if running.status() == psutil.STATUS_STOPPED:  # docs: ControlService
+        return SILENT
     return _end(machine, found[0], running)
+
+
+def kill_tree(machine: Machine, pid: int) -> bool:
+    """End the process of a service and all below it; False if no service has that process."""
+    for _name, own in running(machine):
+        if own.pid == pid:
+            family = [own, *own.children(recursive=True)]
+            for member in family:
+                with contextlib.suppress(psutil.NoSuchProcess):
+                    member.kill()
+            return True
+    return False
 
 
 def _end(machine: Machine, name: str, running: psutil.Process) -> int:

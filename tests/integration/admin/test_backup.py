@@ -11,10 +11,13 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store, trial_start
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import backup_proof
+from tests.doubles import restored_node
 from tests.integration.lab.modern_nodes import ModernNodes, build, until
 from tests.integration.lab.nodes import Nodes
-from tests.lab_site import append, curl, stored
+from tests.support.lab_site import append, curl, stored
 
 IP = "127.0.118.1"
 HTTP = f"{IP}:2113"
@@ -47,7 +50,12 @@ def test_a_node_starts_with_a_backup_that_was_made_while_chunks_rolled_over(
         "path": str(tmp_path / "backups"),
         "cluster": {"name": "orders", "endpoints": [{"name": "n1", "address": HTTP}], "cluster_size": 1},
     }
-    prove = {"path": task["path"], "cluster": "orders", "executable": str(program), "version": version, "timeout": 60}
+
+    def prove(executable: object, **options: t.Any) -> t.Any:
+        software = trial_start.Software(str(executable), version, options)
+        request = backup_proof.Request("orders", software, 60, data=options.get("Db", ""))
+        return backup_proof.verify(request, task["path"], check=False)
+
     try:
         single.start(1)
         until(
@@ -71,23 +79,23 @@ def test_a_node_starts_with_a_backup_that_was_made_while_chunks_rolled_over(
         unused = tmp_path / "not-this"  # its owner is the account of the test node
         unused.mkdir()
         (unused / "writer.chk").touch()
-        options = {"EncryptionAtRest": {"Enabled": False}, "Db": str(unused)}
-        proved = run_module("es_backup_proof", {**prove, "executable": str(moody), "options": options})
-        assert proved.get("backup") == Path(made["directory"]).name, proved
-        assert proved["position"] == made["position"] > 2 * CHUNK_BYTES
-        assert (proved["event"].split()[-1], proved.get("warnings", [])) == (acknowledged, [])
+        proved = prove(moody, EncryptionAtRest={"Enabled": False}, Db=str(unused))
+        assert proved.backup == Path(made["directory"]).name, proved
+        assert proved.position == made["position"] > 2 * CHUNK_BYTES
+        assert (proved.event.split()[-1], proved.warnings) == (acknowledged, [])
         if version == "5.0.11":
             strict = tmp_path / "strict"
             strict.write_text(
                 f'#!/bin/sh\nunset EVENTSTORE_DISABLE_FIRST_LEVEL_HTTP_AUTHORIZATION\nexec {program} "$@"\n'
             )
             strict.chmod(0o755)
-            proved = run_module("es_backup_proof", {**prove, "executable": str(strict)})
-            assert (proved["position"], proved["event"]) == (made["position"], "")
-            assert "could not be read: HTTP status 401" in proved["warnings"][0]
+            proved = prove(strict)
+            assert (proved.position, proved.event) == (made["position"], "")
+            assert "could not be read: HTTP status 401" in proved.warnings[0]
         manifest = Path(made["directory"], "backup.json")
         manifest.write_text(manifest.read_text().replace(acknowledged, str(uuid.uuid4())))
-        assert "does not have the event" in run_module("es_backup_proof", prove)["msg"]
+        with pytest.raises(ServiceError, match="does not have the event"):
+            prove(program)
         # A run that was killed has filled the disk.
         left, require = Path(made["directory"]).with_name(f"{store.UNFINISHED}killed"), node_copy.require_space
         left.mkdir()
@@ -103,12 +111,13 @@ def test_a_node_starts_with_a_backup_that_was_made_while_chunks_rolled_over(
         archived.rename(first)
         late = str(uuid.uuid4())
         assert append(HTTP, late, *USER) == 201
-        restore = {**task, "backup": Path(made["directory"]).name, "version": version}
-        assert "has the database" in run_module("es_restore", restore)["msg"]
+        restore = {name: task[name] for name in ("name", "data", "path", "cluster")}
+        restore |= {"backup": Path(made["directory"]).name, "version": version}
+        assert "has the database" in restored_node.restore_backup(restore)["msg"]
         single.close()
-        restored = run_module("es_restore", restore)
+        restored = restored_node.restore_backup(restore)
         assert restored.get("changed"), restored
-        assert not run_module("es_restore", restore)["changed"]
+        assert not restored_node.restore_backup(restore)["changed"]
         single.start(1)
         until("it leads again", lambda: append(HTTP, str(uuid.uuid4()), *USER) == 201)
         assert stored(HTTP, *USER).count(acknowledged)

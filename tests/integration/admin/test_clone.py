@@ -11,10 +11,12 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import trial_start
+from tests.doubles import restored_node
 from tests.doubles.certificates import authority
 from tests.integration.lab.modern_nodes import ModernNodes, build, until
 from tests.integration.lab.nodes import Nodes
-from tests.lab_site import curl
+from tests.support.lab_site import curl
+from tests.unit.module_utils.recovery.restore.steps.test_clone_task import make_copy
 
 IP = "127.0.124.1"
 OLD, NEW = "of-production", "of-staging"
@@ -75,15 +77,15 @@ def test_no_password_of_the_first_cluster_works_in_the_clone(
             "cluster": staging,
         }
         before = sorted(tmp_path.rglob("*"))
-        assert "the new password of admin is missing" in run_module("es_clone", {**task, "password": None})["msg"]
-        assert run_module("es_clone", task, check=True)["changed"]
+        assert "the new password of admin is missing" in make_copy({**task, "password": None})["msg"]
+        assert "msg" not in make_copy(task, check=True)
         assert sorted(tmp_path.rglob("*")) == before
-        refused = run_module("es_clone", {**task, "backup_password": "wrong"})
+        refused = make_copy({**task, "backup_password": "wrong"})
         assert "Set clone_password to the password of admin" in refused["msg"]
-        cloned = run_module("es_clone", {**task, "backup_password": OLD})
+        cloned = make_copy({**task, "backup_password": OLD})
         assert sorted(cloned.get("changes", cloned)) == ["app: disabled", "ops: disabled", "report: password"]
         restore = {"name": "n1", "data": data, "path": path, "version": version, "cluster": staging}
-        assert run_module("es_restore", {**restore, "backup": cloned["backup"]})["changed"]
+        assert restored_node.restore_backup({**restore, "backup": cloned["backup"]})["changed"]
         single.start(1)
         until("it has users", lambda: logs_in("admin", NEW))
         assert logs_in("report", NEW)

@@ -43,7 +43,7 @@ def bring_all(
 
 
 def warnings(there: Nodes, *wanted: definitions.Definition, **how: t.Any) -> str:
-    return "\n".join(text for text in bring_all(there, *wanted, **how)["warnings"] if "plain HTTP" not in text)
+    return "\n".join(bring_all(there, *wanted, **how)["warnings"])
 
 
 def append(there: Nodes, path: str, data: object) -> None:

@@ -16,7 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import pro
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results, signals
 from es_manager import jobs
 from tests.integration.lab.modern_nodes import ModernNodes, build, until
-from tests.lab_site import append, curl
+from tests.support.lab_site import append, curl
 
 IP = "127.0.141.1"
 HTTP = f"{IP}:2113"

@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.c
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import default_password
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.admin_login import AdminLogin
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy.licence_warnings import warn_of_licences
 from tests.integration.lab.modern_nodes import ADMIN, OPS, ModernNodes, build, until
 
@@ -79,10 +80,10 @@ def test_a_licence_that_ends_is_a_problem_in_status_and_a_warning_before_a_chang
     plan: t.Any = {"hosts": {}}
     found = health.check_health([NODE], None, Admin(made.tls, *ADMIN), plan, [], {}, licensed=[NODE])
     assert [problem.code for problem in found.problems if "licence" in problem.code] == ["licence-ends-soon"]
-    action = Mock(variables={"eventstore_admin_password": ADMIN[1]}, resolve=lambda value: value)
+    action = Mock(variables={}, login=AdminLogin(*ADMIN))
     action.load_trust.return_value = made.tls
     gossip: t.Any = {"members": [{"address": f"{IP}:2113", "es_version": "26.1.0", "answers": True}]}
     (warning,) = warn_of_licences(action, {"endpoints": ENDPOINTS, "tls": {}}, gossip)
     assert warning.startswith("licence-ends-soon: n1/database: the licence expires in 12 days.")
-    action.variables.clear()
+    action.login = AdminLogin()
     assert warn_of_licences(action, {"endpoints": ENDPOINTS, "tls": {}}, gossip) == []

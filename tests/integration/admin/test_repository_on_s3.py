@@ -59,7 +59,7 @@ def test_a_backup_is_stored_and_wrong_secrets_never_look_like_an_empty_repositor
         host_setup.SetupPermissions(creates=True),
     )
     wanted = replace(wanted, environment={"no_proxy": "*"})
-    assert "warnings" not in host_setup.set_up(wanted, "orders", tmp_path / "settings", leave, check=False)
+    assert not host_setup.set_up(wanted, "orders", tmp_path / "settings", leave, check=False).warnings
     repository, database = storage.open_repository(wanted, "orders"), Database(tmp_path / "data")
     database.write(2500)
     stored = upload.upload_backup(repository, back_up(database.path, tmp_path / "backups", "1"))

@@ -31,7 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.stoppin
 from tests.doubles.admin import Nodes as Cluster
 from tests.integration.lab.modern_nodes import ADMIN, ModernNodes, build, until
 from tests.integration.lab.nodes import Nodes
-from tests.lab_site import curl
+from tests.support.lab_site import curl
 
 IP = "127.0.117.1"
 URL = f"http://{IP}:2113"

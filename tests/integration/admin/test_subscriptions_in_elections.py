@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import as_node, handover
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.admin_login import AdminLogin
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service import switchover
 from tests.doubles.certificates import authority
 from tests.integration.lab.modern_nodes import ADMIN, ModernNodes, build, until
@@ -48,7 +49,8 @@ def group(nodes: ModernNodes, path: str, **state: object) -> t.Any:
 
 def prepare_stop(number: int, cluster: t.Any = (), play: str = "", **variables: str) -> str:
     """Do what es_service does before it stops this node, and return the warnings."""
-    operator = switchover.Operator({"eventstore_admin_password": ADMIN[1], **variables}, SimpleNamespace(template=str))
+    login = AdminLogin(password=str(variables.get("eventstore_admin_password", ADMIN[1])))
+    operator = switchover.Operator(variables, SimpleNamespace(template=lambda value: value), login)
     trust = {"ca": authority().certificate_pem.decode()}
     given = {"endpoints": ENDPOINTS, "cluster_size": 3, "tls": trust, "wait": 2, **dict(cluster)}
     leaving = ["n1", "n2", "n3"] if "override" in given else []

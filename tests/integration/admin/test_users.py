@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
 from tests.doubles import certificates
 from tests.doubles.admin import Nodes, User
-from tests.lab_site import BIN, ROOT, curl
+from tests.support.lab_site import BIN, ROOT, curl
 
 STATES = {"127.0.116.1": "Slave", "127.0.116.2": "Master", "127.0.116.3": "Slave"}
 MODERN = {"127.0.116.1": "Follower", "127.0.116.2": "Leader", "127.0.116.3": "Follower"}
@@ -187,7 +187,7 @@ def test_a_play_changes_once_and_shows_no_password(cluster: Cluster, tmp_path: P
     told = [playbook(tmp_path, str(book), *variables, *more) for more in (["--check"], [], ["--check"], [])]
     assert ["changed=1" in text for text in told] == [True, True, False, False]
     assert [line for text in told for line in text.splitlines() if SECRET in line or OTHER in line] == []
-    assert ["go over plain HTTP" in text for text in told] == [not cluster.ca] * 4
+    assert not any("over plain HTTP" in text for text in told), "loopback is no network"
     assert cluster.nodes.changes() == [f"POST /users/{name}/command/reset-password" for name in ("admin", "ops")]
 
 
@@ -197,9 +197,8 @@ LEADER, FORMER_LEADER = "127.0.116.2", "127.0.116.3"
 
 @dataclass
 class OldLogins(Cluster):
-    """Nodes of 20.10.6. ``warnings``: of the last run."""
+    """Nodes of 20.10.6."""
 
-    warnings: t.Sequence[str] = ()
     voters: int = 3
 
     def bring(self, *wanted: Wanted, password: str = SECRET, check: bool = False) -> dict[str, t.Any]:
@@ -214,9 +213,7 @@ class OldLogins(Cluster):
             {"name": "orders", "cluster_size": self.voters},
         )
         first = [] if there.log_in(wanted) else [Wanted("admin", password)]
-        done = there.bring([*first, *wanted], check=check)
-        self.warnings = there.warn_of_old_logins(done["restart_required"], wanted)
-        return done
+        return there.bring([*first, *wanted], check=check)
 
     def restart(self) -> None:
         self.nodes.remembered = {LEADER: {}}
@@ -248,45 +245,55 @@ def test_one_restart_brings_all_first_passwords_into_force(old: OldLogins) -> No
         assert RESTART in str(caught.value)
     old.restart()
     assert [old.count_logins(*each) for each in (("admin", SECRET), ("ops", OTHER), ("orders", OTHER))] == [3] * 3
-    assert (old.bring(*wanted)["changed"], old.warnings) == (False, [])
+    assert not old.bring(*wanted)["changed"]
 
 
 @pytest.mark.parametrize("change", [{"state": "absent"}, {"state": "disabled"}, {"groups": []}])
 def test_rights_that_a_node_may_remember_come_with_the_restart(old: OldLogins, change: dict[str, t.Any]) -> None:
     assert old.count_logins("ann", OTHER) == 3
-    for check in (True, False):
-        assert old.bring(Wanted("ann", **change), check=check)["restart_required"] == ["ann"]
-        assert RESTART in old.warnings[0]
-    assert not old.bring(Wanted("ann", **change))["changed"]
-    assert (old.status(LEADER, "ann", OTHER), RESTART in old.warnings[0]) == (200, True)
+    assert old.bring(Wanted("ann", **change), check=True)["changed"]
+    assert old.nodes.changes() == []
+    with pytest.raises(EventStoreError, match=f"{LEADER}:2113 can still give ann the old rights") as caught:
+        old.bring(Wanted("ann", **change))
+    assert (RESTART in str(caught.value), caught.value.codes) == (True, ("old-logins",))
+    assert set(old.nodes.users) <= {"admin", "ops", "ann"}
+
+
+def test_a_removal_succeeds_if_no_node_has_the_defect_of_its_version(old: OldLogins) -> None:
+    old.nodes.remembered = {}
+    assert old.bring(Wanted("ann", state="absent"))["changes"] == ["ann: removed"]
+    assert (old.count_logins("ann", OTHER), set(old.nodes.users)) == (0, {"admin", "ops"})
 
 
 def test_a_single_voter_with_replicas_needs_the_confirmation_of_an_outage(old: OldLogins) -> None:
     old.voters = 1
-    old.bring(Wanted("ann", state="absent"))
-    assert "-e stop_cluster=orders" in old.warnings[0]
+    with pytest.raises(EventStoreError, match="-e stop_cluster=orders"):
+        old.bring(Wanted("ann", state="absent"))
 
 
 def test_a_user_that_stays_is_still_reported_for_its_default_password(old: OldLogins) -> None:
-    assert old.bring(Wanted("ops", groups=["$ops"]))["default_passwords"] == ["ops"]
+    assert old.bring(Wanted("ops", full_name="Operations"))["default_passwords"] == ["ops"]
 
 
 def test_a_new_user_a_new_name_and_a_password_that_works_need_no_restart(old: OldLogins) -> None:
     done = old.bring(Wanted("orders", OTHER), Wanted("ann", full_name="Ann"), Wanted("ops", OTHER))
-    assert (len(done["changes"]), old.warnings) == (3, [])
+    assert len(done["changes"]) == 3
 
 
 @pytest.mark.parametrize("version", ["20.10.4", "21.10.0", "21.10.2"])
 def test_other_versions_need_no_restart(old: OldLogins, version: str) -> None:
     old.nodes.modern_version, old.nodes.remembered = version, {}
-    assert (old.bring(Wanted("ann", state="absent"))["changed"], old.warnings) == (True, [])
+    assert old.bring(Wanted("ann", state="absent"))["changed"]
+    assert old.nodes.changes() == ["DELETE /users/ann"]
 
 
 def test_a_removed_user_with_the_default_password_needs_a_restart_and_no_other_password(old: OldLogins) -> None:
     assert old.count_logins("ops", "changeit") == 3
     for _run in range(2):
-        done = old.bring(Wanted("ops", state="absent"))
-        assert (done["default_passwords"], done["restart_required"]) == ([], ["ops"])
+        with pytest.raises(EventStoreError, match="still lets ops log in"):
+            old.bring(Wanted("ops", state="absent"))
+    old.restart()
+    assert old.bring(Wanted("ops", state="absent"))["default_passwords"] == []
 
 
 def test_a_former_leader_that_refuses_a_password_is_noticed(old: OldLogins) -> None:

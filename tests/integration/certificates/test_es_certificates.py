@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The module on its machine: all files or none, and tried before on the nodes that run.
+"""Certificates on their host: all files or none, and tried before on the nodes that run.
 
 Those are stand-ins which do what was measured on 23.10.6 and 24.10.4: they ask for a client certificate, cut the
 connection of one whose CA they do not trust, and give /info/options to nodes only, told by the common name.
@@ -17,12 +17,13 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action.internal.es_certificates import (
-    refuse_second_authority,
-    served,
-)
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps.certificates import (
+    fetch_served,
+    refuse_second_authority,
+)
 from tests.doubles.certificates import CN, Pair, authority, leaf, rsa_key
+from tests.doubles.placement import install
 
 OLD, NEW = authority("old"), authority("new")
 HERE, THERE = "127.0.54.1", "127.0.54.2"
@@ -69,19 +70,14 @@ def node(signer: Pair = OLD, number: int = 0, **given: t.Any) -> Pair:
 
 
 @pytest.fixture
-def lay(tmp_path: Path, run_module: t.Any) -> t.Callable[..., dict[str, t.Any]]:
-    """Run the module with a certificate and CAs."""
+def lay(tmp_path: Path) -> t.Callable[..., dict[str, t.Any]]:
+    """Install a certificate and CAs."""
     (tmp_path / "etc").mkdir()
 
-    def run(pair: Pair, *trusted: Pair, check: bool = False, **options: t.Any) -> dict[str, t.Any]:
-        args = {
-            "directory": str(tmp_path / "etc/certs"),
-            "authorities": {f"{number}.crt": each.certificate_pem.decode() for number, each in enumerate(trusted)},
-            "certificate": pair.certificate_pem.decode(),
-            "key": pair.key_pem().decode(),
-            **options,
-        }
-        return t.cast("dict[str, t.Any]", run_module("es_certificates", args, check=check, diff=True))
+    def run(pair: Pair, *trusted: Pair, **options: t.Any) -> dict[str, t.Any]:
+        authorities = {f"{number}.crt": each.certificate_pem.decode() for number, each in enumerate(trusted)}
+        key = options.pop("key", pair.key_pem().decode())
+        return install(tmp_path / "etc/certs", authorities, pair.certificate_pem.decode(), key, **options)
 
     return run
 
@@ -100,7 +96,7 @@ def test_a_machine_gets_all_files_once_and_the_key_is_private(tmp_path: Path, la
     assert files(etc / "certs/") == expected
     assert [path.stat().st_mode & 0o777 for path in sorted((etc / "certs/").glob("node.*"))] == [0o644, 0o600]
     assert "PRIVATE" not in str(done)
-    assert f"node.crt: certificate CN={CN}, for {HERE}" in done["diff"]["after"]
+    assert f"node.crt: certificate CN={CN}, for {HERE}" in done["diff"][0]["after"]
     before = os.readlink(etc / "certs")
     assert not lay(pair, OLD)["changed"]
     assert os.readlink(etc / "certs") == before
@@ -217,8 +213,8 @@ def test_nodes_that_run_keep_their_authority(tmp_path: Path) -> None:
         (tmp_path / "ca").mkdir()
         (tmp_path / "ca/ca.crt").write_bytes(OLD.certificate_pem)
         refuse_second_authority(str(tmp_path / "ca"), plan)
-        shown = served(plan, "node2")
+        shown = fetch_served(plan, "node2")
         assert shown
         assert shown["names"] == [THERE]
-    assert served(plan, "node2") is None
+    assert fetch_served(plan, "node2") is None
     refuse_second_authority(str(tmp_path / "none"), plan)

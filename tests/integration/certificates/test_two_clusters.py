@@ -15,8 +15,8 @@ import yaml
 
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.config import certificates
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.config.certificate_folder import make_authority
-from tests.lab_site import ROOT, Site
-from tests.watcher import trusting
+from tests.support.lab_site import ROOT, Site
+from tests.support.watcher import trusting
 
 NET = "127.0.173"
 EXAMPLE = "examples/two_clusters"

@@ -19,8 +19,8 @@ import yaml
 from tests.doubles import certificates, packages
 from tests.doubles.callback_plugins.played import record_playbooks
 from tests.doubles.hosts.company import HERE, ROOT, machine, on
-from tests.lab_site import ANSIBLE_COMPLAINS, changed, curl, wait_for
-from tests.watcher import Watcher, Writer, trusting
+from tests.support.lab_site import ANSIBLE_COMPLAINS, changed, curl, wait_for
+from tests.support.watcher import Watcher, Writer, trusting
 
 PROJECT = Path("/run/project")
 ADDRESSES = {f"node{number}": f"192.168.1.1{number}" for number in (1, 2, 3)}

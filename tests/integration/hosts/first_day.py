@@ -13,9 +13,9 @@ from pathlib import Path
 
 import yaml
 
-from tests.advice import read_advice
 from tests.doubles.hosts.company import ADDRESSES, HOME, SUDO_PASSWORD, Company, Played, machine, on, run, serve_storage
 from tests.plays.as_printed import DEPLOY, REPOSITORY, read_inventory, read_repository_variables
+from tests.support.advice import read_advice
 
 OFFERED = "rclone python3-apt python3-yaml nftables ?name(^libicu[0-9]+$) ?name(^systemd-resolved$)"
 WITH_OLD_RCLONE = ("debian-11", "ubuntu-22.04")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cluster that was installed by hand leaves its old version by the routes of guide_migrate.rst, and goes back."""
+"""A cluster that was installed by hand leaves its old version by the routes of migrate.rst, and goes back."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ import yaml
 from tests.doubles import packages
 from tests.doubles.hosts.company import HERE, machine, on
 from tests.integration.hosts.existing_cluster import PROJECT, Cluster
-from tests.lab_site import PLUGINS, curl, wait_for
+from tests.support.lab_site import PLUGINS, curl, wait_for
 
 OLD, STATION, NEW = "21.10.11", "23.10.8", "26.0.3"
 NEW_HOSTS = {f"node{number}": f"192.168.1.1{number}" for number in (4, 5, 6)}

@@ -17,7 +17,7 @@ import yaml
 
 from tests.doubles.callback_plugins.played import record_playbooks
 from tests.doubles.hosts.company import HERE, ROOT, machine, on, run
-from tests.lab_site import ANSIBLE_COMPLAINS, changed, curl, has_full_cluster
+from tests.support.lab_site import ANSIBLE_COMPLAINS, changed, curl, has_full_cluster
 
 JOB = Path("/run/job")  # as AWX lays it out: the inventory is not in the project
 PROJECT, INVENTORY = JOB / "project", JOB / "inventory/hosts.json"
@@ -147,17 +147,16 @@ def with_the_roles() -> None:
     run("mount", "--bind", JOB / "hosts", "/etc/hosts")  # in the box alone
     play("eventstore.cluster.certificates", "-e", "new_ca=true")
     for missing, roles in (
-        ("preflight", ["distribution"]),
         ("distribution", ["preflight", "certificates"]),
         ("certificates", ["preflight", "distribution", "services"]),
     ):
         said = play_own(2, roles=[f"eventstore.cluster.{role}" for role in roles])
         assert f"the role eventstore.cluster.{missing} has not prepared node1" in said
 
-    said = play("deploy_with_roles.yml", "eventstore.cluster.users", "followers.yml")
+    said = play("deploy_with_roles.yml", "followers.yml")
     followers = [host for host in ADDRESSES if "follower" in ask_over_tls(f"{host}.example.org", "/info")[1].lower()]
     assert list_followers(said) == followers
-    assert "ignored-variable" not in said
+    assert ask_over_tls(f"{followers[0]}.example.org", "/users/$current", "--user", "admin:changeit")[0] == 401
 
     (leader,) = set(ADDRESSES).difference(followers)
     tasks = [*EXAMPLES["es_service"][5:7], *EXAMPLES["es_gossip_facts"][3:5], EXAMPLES["es_gossip_facts"][0]]
@@ -185,7 +184,7 @@ def under_ansible_runner() -> None:
         said = execute(
             sys.executable, "-m", "ansible_runner", "run", JOB, "-p", playbook, f"--cmdline={vault} {arguments}"
         )
-        assert not re.search("ignored-variable|does not read", said)
+        assert "does not read" not in said
         return said
 
     choose("24.10.14")

@@ -31,7 +31,7 @@ from tests.doubles.hosts.company import (
     on,
     run,
 )
-from tests.watcher import Writer, trusting
+from tests.support.watcher import Writer, trusting
 
 ADMIN_PASSWORD = "example-admin-password"  # noqa: S105 (as in the vault of examples/production)
 HUNG_HOST_S = 25.0  # how much longer status may take if a host hangs

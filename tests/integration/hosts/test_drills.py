@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.soak import steps
+from tests.faults.soak import steps
 
 ROOT = Path(__file__).resolve().parents[3]
 DRILLS = {
@@ -29,12 +29,12 @@ DRILLS = {
     "A root disk is full": "hamper how=full",
     "A root disk is read-only": "hamper how=read-only",
     "Python is missing on a host": "hamper how=no-python",
-    "The controller failed during a playbook": "patch at=20 troubles=kill",
+    "The controller failed during a playbook": "patch at=Install troubles=kill",
 }
 
 
 def test_each_row_of_the_guide_has_its_drill() -> None:
-    guide = (ROOT / "docs/docsite/rst/guide_recovery.rst").read_text(encoding="utf-8")
+    guide = (ROOT / "docs/docsite/rst/troubleshooting.rst").read_text(encoding="utf-8")
     _head, *rows = re.findall(r"^   \* - (.+)$", guide.partition(".. contents::")[0], re.MULTILINE)
     assert rows == list(DRILLS)
     assert len(set(steps.parse("; ".join(DRILLS.values())))) == len(rows)
@@ -44,7 +44,7 @@ def test_each_row_of_the_guide_has_its_drill() -> None:
 @pytest.mark.parametrize("setup", ["tls", "managers"])
 @pytest.mark.parametrize("step", DRILLS.values())
 def test_the_messages_lead_to_a_healthy_cluster_with_all_events(step: str, setup: str) -> None:
-    command = [sys.executable, "-m", "tests.soak", "--keep-going", "--setup", setup, "--steps", step]
+    command = [sys.executable, "-m", "tests.faults.soak", "--keep-going", "--setup", setup, "--steps", step]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
     if done.returncode == 77:
         pytest.skip(done.stderr.strip())

@@ -32,7 +32,17 @@ pytestmark = pytest.mark.slow
 
 @pytest.mark.parametrize(("step", "setup"), [*CASES, ("credentials", "tls")])  # managers have no certificates
 def test_a_failed_task_is_reported_and_the_next_run_finishes(step: str, setup: str) -> None:
-    command = [sys.executable, "-m", "tests.soak", "--each-task", "--keep-going", "--setup", setup, "--steps", step]
+    command = [
+        sys.executable,
+        "-m",
+        "tests.faults.soak",
+        "--each-task",
+        "--keep-going",
+        "--setup",
+        setup,
+        "--steps",
+        step,
+    ]
     command += [] if IS_FULL else ["--one-machine"]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
     if done.returncode == 77:

@@ -12,6 +12,7 @@ import pytest
 
 from tests.integration.hosts import test_hosts
 from tests.integration.hosts.test_hosts import MACHINE, ROOT, Box, until
+from tests.support.lab_site import OPEN
 
 pytestmark = test_hosts.pytestmark
 JOB, DATA, VERSION = "es-cluster1-job-scavenge", "/var/lib/eventstore", "24.10.14"
@@ -22,6 +23,7 @@ VARIABLES = {
     "ansible_python_interpreter": "/usr/bin/python3",
     "eventstore_int_ip": "192.168.1.11",
     "eventstore_version": VERSION,
+    **OPEN,
     "eventstore_archive": f"/run/lab-hosts/archive/EventStore-Lab-v{VERSION}.zip",
     "eventstore_archive_checksum": "sha256:{{ lookup('ansible.builtin.file', eventstore_archive ~ '.sha256') }}",
     "eventstore_discovery": "seeds",
@@ -110,7 +112,7 @@ def test_a_boot_resumes_only_a_job_that_the_shutdown_has_stopped(host: Host) -> 
 def test_deleted_schedules_take_their_timers_and_jobs_along(host: Host) -> None:
     never = {**FAR, "eventstore_backup_schedule": "*-02-30 03:00"}
     assert "no time in the future" in host.play("site", never)
-    assert "no time in the future" in host.play("status", never)
+    assert "no time in the future" in host.play("status", {**never, "status_require_backups": "false"})
     host.run(f"systemctl start {JOB}")
     assert "the job scavenge still has a timer" in host.play("status", {})
     assert "so its timer is removed" in host.play("site", {})

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Two controllers with different releases take turns on a cluster with continuous backup, and no event is lost."""
+"""Today's code takes over a cluster with continuous backup from the last release, and no event is lost."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ import typing as t
 
 import pytest
 
-from tests import releases
 from tests.integration.hosts.test_hosts import MACHINE, ROOT, Box, probe
 from tests.integration.hosts.test_timers import DATA, VARIABLES, VERSION
+from tests.support import releases
 
 pytestmark = pytest.mark.skipif(
     (probe.returncode == 77 or not shutil.which("rclone")) and not os.environ.get("LAB_HOSTS_REQUIRED"),
@@ -87,18 +87,18 @@ def cluster() -> t.Iterator[Cluster]:
         box.end()
 
 
-def test_each_release_gets_back_what_the_other_has_uploaded(cluster: Cluster) -> None:
-    cluster.play(ROOT, "site")
+def test_the_uploads_of_the_last_release_are_continued_and_restored(cluster: Cluster) -> None:
+    cluster.play(EARLIER_TREE, "site")
     cluster.write()
     cluster.run(f"until [ -e {DATA}/last-backup ] && ls {REPOSITORY}/backups/*; do sleep 0.2; done")
     cluster.age_epoch()
     cluster.write()
     assert len(cluster.run(f"ls {REPOSITORY}/segments/*").split()) == 2
 
-    cluster.play(EARLIER_TREE, "backup_export", "backup_name=latest export_path=/srv/export")
+    cluster.play(ROOT, "backup_export", "backup_name=latest export_path=/srv/export")
     assert list_events(cluster.run("grep -aoh 'order-[0-9]' /srv/export/chunk-*")) == cluster.written
-    cluster.play(EARLIER_TREE, "site")
-    cluster.restart_uploads()  # so that the earlier release surely uploads the next event
+    cluster.play(ROOT, "site")
+    cluster.restart_uploads()  # so that today's code surely uploads the next event
     cluster.write()
 
     cluster.run(f"systemctl stop es-cluster1-database; rm -r {DATA}/*")

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.lab_site import Site, changed, curl
+from tests.support.lab_site import Site, changed, curl
 
 pytestmark = pytest.mark.slow
 NET = "127.0.45"

@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from scripts.clean_tree import list_files
-from tests.lab_site import BIN, ROOT
+from tests.support.lab_site import BIN, ROOT
 
 LAB_FILES = ("Makefile", ".gitignore", "lab/tour", "scripts/stop")
 
@@ -75,9 +75,8 @@ def test_the_tour_keeps_every_order_and_its_client_would_notice_a_loss(sources: 
 
 @pytest.mark.slow  # tests/plays deploys and upgrades the same cluster
 def test_the_four_uses_at_the_top_of_the_readme_work_as_printed(sources: Path) -> None:
-    top = (ROOT / "README.md").read_text("utf-8").partition("\n## ")[0]
-    commands = re.findall(r"(?:^    (?=\w)|`(?=ansible-playbook ))([^`\n]+)", top, re.MULTILINE)
-    install, site, condition, build, upgrade, molecule, _these_tests = commands
+    block = re.findall(r"```sh\n(.*?)```", (ROOT / "README.md").read_text("utf-8"), re.DOTALL)[0]
+    install, site, condition, build, upgrade, molecule = filter(None, block.splitlines())
 
     def enter(command: str) -> str:
         return run(f"{install}\n{command}", sources)

@@ -12,7 +12,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import emptiness
 from tests.integration.lab.modern_nodes import build
 from tests.integration.lab.nodes import Nodes, until
-from tests.lab_site import append
+from tests.support.lab_site import append
 
 IP = "127.0.48.11"
 

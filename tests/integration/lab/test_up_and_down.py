@@ -14,7 +14,7 @@ from pathlib import Path
 import psutil
 import pytest
 
-from tests.processes import is_gone
+from tests.support.processes import is_gone
 
 ROOT = Path(__file__).resolve().parents[3]
 pytestmark = pytest.mark.slow

@@ -22,7 +22,7 @@ from es_manager.process import MAX_OUTPUT_BYTES, Node
 from es_manager.state import State
 from es_manager.supervisor import Supervisor
 from tests.integration.manager.machines import PATIENCE_S, RUN, curl, eventually
-from tests.processes import is_gone
+from tests.support.processes import is_gone
 
 STUBBORN = {"first": "trap '' TERM", "behaviour": "sleep 300 & while :; do wait; done"}
 

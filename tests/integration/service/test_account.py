@@ -17,7 +17,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from tests.processes import is_gone
+from tests.support.processes import is_gone
 
 from .conftest import Place
 

@@ -26,7 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service
 from tests.doubles.database import Database
 from tests.doubles.windows import services
 from tests.integration.windows import test_registration as simulated
-from tests.lab_site import wait_for
+from tests.support.lab_site import wait_for
 
 OWN, OTHER = "7f3c1f0e-7e53-4a8e-9a60-4bd8e0f4a1f2", "1d1ebd7c-12dc-412a-a5b2-aa387e00598c"
 LAST_BYTES = itertools.count(1)

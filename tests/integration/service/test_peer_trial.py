@@ -67,16 +67,16 @@ class Hosts(ModernNodes):
             definition=SimpleNamespace(name="db", user=None, group=None), effective=effective, found=found
         )
 
-    def reload_serially(self):
+    def reload_serially(self, **arguments):
         """Return the result of each host, up to the first that fails."""
         task, results = uuid.uuid4().hex, []
         for number in ALL:
-            turn = reloads.Batch.of([str(number)], list(map(str, ALL)), is_shuffled=False)
-            results += [] if list_failures(results) else self.reload(number, batch=1, turn=(task, turn))
+            turn = str(number)
+            results += [] if list_failures(results) else self.reload(number, batch=1, turn=(task, turn), **arguments)
         return results
 
     def reload(
-        self, *numbers, turn=("", None), batch=3, forks=5, is_check=False, meanwhile=lambda _number: None, **arguments
+        self, *numbers, turn=("", ""), batch=3, forks=5, is_check=False, meanwhile=lambda _number: None, **arguments
     ):
         """Return the result of each host."""
         task = turn[0] or uuid.uuid4().hex
@@ -164,31 +164,30 @@ def test_a_restart_is_refused_unless_it_is_forced_or_the_node_is_outside(hosts, 
     assert reason in peer_verdict.check_restart({**verdict, "is_outside": True}, only_warns=False)[0]
 
 
-@pytest.mark.parametrize(("change", "forks"), list(zip(CHANGES, (1, 2, 5, 5))))
-def test_a_sound_change_needs_all_hosts(hosts, change, forks):
+@pytest.mark.parametrize("change", CHANGES)
+def test_a_sound_change_needs_all_hosts(hosts, change):
     hosts.renew(*ALL, **CHANGES[change])
-    hosts.require_refusal("that this task does not reload", 1, 2, batch=2, forks=forks)
+    hosts.require_refusal("does not reload at the same time", 1, 2, batch=2)
     before = hosts.list_served()
-    assert not list_failures(hosts.reload(*ALL, forks=forks))
+    assert not list_failures(hosts.reload(*ALL))
     assert set(before).isdisjoint(hosts.list_served())
 
 
-@pytest.mark.parametrize("change", ["second-ca", "new-name"])
-def test_a_sound_change_works_under_serial(hosts, change):
+def test_a_reload_does_not_count_on_hosts_that_wait_for_a_fork(hosts):
+    """They may never run the task, because only this host has notified the handler."""
+    hosts.renew(1, common_name="orders")
+    hosts.require_refusal("it would lose peers", 1, forks=1)
+
+
+def test_a_reload_does_not_count_on_later_batches(hosts):
     before = hosts.list_served()
-    hosts.renew(*ALL, **CHANGES[change])
-    results = hosts.reload_serially()
+    hosts.renew(*ALL, **CHANGES["new-name"])
+    (failure,) = list_failures(hosts.reload_serially())
+    assert ("it would lose peers" in failure, hosts.list_served()) == (True, before)
+    results = hosts.reload_serially(cluster={"override": "db"})
     assert not list_failures(results)
     assert ["Restart no node" in str(result) for result in results] == [True, True, False]
     assert set(before).isdisjoint(hosts.list_served())
-
-
-def test_under_serial_a_mistake_on_all_hosts_costs_one_node(hosts):
-    before = hosts.list_served()
-    hosts.give_own_names()
-    (failure,) = list_failures(hosts.reload_serially())
-    assert "would expect the common name" in failure
-    assert hosts.list_served()[1:] == before[1:]
 
 
 def test_under_serial_the_last_host_cannot_change_alone(hosts):
@@ -226,11 +225,6 @@ def test_mistakes_on_all_hosts_change_nothing(hosts):
     ):
         hosts.renew(*ALL, **change)
         hosts.require_refusal(reason, *ALL)
-
-
-def test_with_one_fork_a_mistake_costs_one_node(hosts):
-    hosts.give_own_names()
-    assert [bool(result.get("failed")) for result in hosts.reload(*ALL, forks=1)] == [False, True, True]
 
 
 @pytest.mark.parametrize(

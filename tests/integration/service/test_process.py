@@ -20,7 +20,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import daemon
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
-from tests.processes import is_gone
+from tests.support.processes import is_gone
 
 
 def fetch(url: str) -> dict:

@@ -12,7 +12,7 @@ import psutil
 import pytest
 
 from tests.integration.lab.modern_nodes import until
-from tests.processes import is_gone
+from tests.support.processes import is_gone
 
 
 @pytest.fixture

@@ -14,7 +14,8 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.modules.internal.es_certificates import run
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates.placement import Place, Supply
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates.sets import Certificates
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import certificates
 from tests.doubles.windows import rights
 from tests.doubles.windows.machine import Machine
@@ -42,8 +43,8 @@ def make_set() -> dict[str, t.Any]:
 
 
 def install(windows: Direct, given: dict[str, t.Any], *, check_mode: bool = False) -> bool:
-    params = {"state": "present", "part": "all", "directory": CERTS, "key_password": None, "peers": [], **given}
-    return bool(certificates.manage(windows.host(check_mode=check_mode), params, run)["changed"])
+    supply = Supply(Certificates(given["authorities"], given["certificate"]), given["key"])
+    return certificates.replace(windows.host(check_mode=check_mode), Place(CERTS), supply).is_changed
 
 
 def list_files(windows: Direct) -> list[str]:

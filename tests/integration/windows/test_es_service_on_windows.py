@@ -14,7 +14,7 @@ import pytest
 
 from tests.doubles.windows import services
 from tests.integration.windows.machines import Ansible, Windows
-from tests.lab_site import curl
+from tests.support.lab_site import curl
 
 NET = "127.0.101"
 WAYS = {"winrm": "de", "psrp": "it", "ssh": "en"}

@@ -12,14 +12,15 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action.internal import es_preflight
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_quorum import (
     settle_unknown_quorum,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.archive import compute_checksum
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import answers, foreign
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps.preflight import _ask_windows
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import (
     index_directory,
     preflight,
@@ -55,8 +56,14 @@ class Server:
             for name in files:
                 made.writestr(name, "")
         group = {"ansible_connection": "winrm", "eventstore_version": version, "eventstore_discovery": "seeds"}
-        group |= {"eventstore_archive": str(archive), "eventstore_archive_checksum": f"sha256:{'0' * 64}", **variables}
-        whole = plan({f"node{n}": {"eventstore_int_ip": f"192.168.1.1{n}", **group} for n in (1, 2, 3)})
+        group |= {"eventstore_archive": str(archive), "eventstore_archive_checksum": compute_checksum(str(archive))}
+        group |= variables
+        whole = plan(
+            {
+                f"node{n}": {"eventstore_version": "3.4.0", "eventstore_int_ip": f"192.168.1.1{n}", **group}
+                for n in (1, 2, 3)
+            }
+        )
         assert whole["problems"] == []
         return {**whole["hosts"]["node1"], "dns": whole["dns"], "provider": whole["provider"]}
 
@@ -208,14 +215,12 @@ def test_the_record_has_what_the_next_start_would_read(server: Server) -> None:
 def test_an_operation_counts_although_the_configuration_gets_another_directory(server: Server) -> None:
     config = "c:\\old\\database.yaml"
     install_node(server, "es-cluster1-database", config, "Db: c:\\es-data\n")
-    action = es_preflight.ActionModule(*(MagicMock() for _argument in range(6)))
-    action.variables = {"inventory_hostname": "es1"}
-    action.read_arguments = lambda *_spec, **_rules: {"plan": server.plan("26.1.0", **ON_C), "certificates": False}
-    action._complete_problems = lambda result, _plan: result
-    assert "restore" not in action.on_windows(server.direct.host())["nodes"][0]
+    task = MagicMock(variables={})
+    task.open_windows().__enter__.side_effect = server.direct.host
+    assert "restore" not in _ask_windows(task, server.plan("26.1.0", **ON_C))["nodes"][0]
     holds.acquire(str(server.machine.path(config)), "restore", "another run")
     holds.note_restore(str(server.machine.path(config)), "backup-1")
-    (seen,) = action.on_windows(server.direct.host())["nodes"]
+    (seen,) = _ask_windows(task, server.plan("26.1.0", **ON_C))["nodes"]
     assert (seen["hold"]["operation"], seen["restore"]) == ("restore", "backup-1")
 
 

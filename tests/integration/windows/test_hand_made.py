@@ -21,20 +21,22 @@ import yaml
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from ansible_collections.eventstore.cluster.plugins.action import es_urlacl
-from ansible_collections.eventstore.cluster.plugins.action.internal import es_machine
-from ansible_collections.eventstore.cluster.plugins.filter.es_adopt import es_adopt
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.files import task as config_task
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import PREFLIGHT
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed import changes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.checks import check_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.services import build_service_arguments
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import task as software_task
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import task as service_task
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy.adopted_inventory import format_inventory
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import deploy
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import account, files, preflight, search
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.distribution import Distribution
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import WindowsService
+from tests.doubles.steps import make_task
 from tests.doubles.windows import programs, registry, rights, services, software
 from tests.doubles.windows.machine import Machine
 from tests.integration.windows import by_hand, hand_made
@@ -103,13 +105,13 @@ class Hosts:
         return [hand_made.observe(machine) for machine in self.machines.values()]
 
     def adopt(self) -> str:
-        hostvars = {}
+        found, hostvars = {}, {}
         for name, machine in self.machines.items():
             address = machine.setting("addresses")[-1]
-            found = search.find_servers(Direct(machine).host(), address, anywhere=True)
-            assert not found["stopped"]
-            hostvars[name] = {"adopt_found": found, "ansible_host": address, "ansible_connection": "winrm"}
-        return es_adopt(list(hostvars), hostvars, name="orders")
+            found[name] = search.find_servers(Direct(machine).host(), address, anywhere=True)
+            assert not found[name]["stopped"]
+            hostvars[name] = {"ansible_host": address, "ansible_connection": "winrm"}
+        return format_inventory(found, hostvars, name="orders")
 
     def check(self, inventory: str, **more: object) -> tuple[list[Values], t.Any, Values]:
         """Return the problems for which site would refuse, the plan, and the state of each host."""
@@ -148,30 +150,20 @@ def complete(spec: Values, arguments: t.Mapping[str, t.Any]) -> Values:
     return dict(result.validated_parameters)
 
 
-class Site(es_machine.ActionModule):
-    """The action es_machine, whose modules work on a stand-in directly."""
-
-    plan = host = variables = None  # type: ignore[assignment] # plain attributes in place of those that need a task
+class Site:
+    """The steps of a deployment, whose modules work on a stand-in directly."""
 
     def __init__(self, machine: Machine, name: str, made: t.Any, look: Values) -> None:
         self._direct = Direct(machine)
-        self.__dict__ |= {"plan": made, "host": name, "variables": {PREFLIGHT: look}, "_machine": made["hosts"][name]}
-        self.__dict__ |= {"_results": [], "_changes": [], "_queue": {}, "_is_queuing": False, "_lacks_record": False}
+        self._task = make_task({"inventory_hostname": name, "preflight_plan": made, PREFLIGHT: look})
+        self._task._task.diff = False
+        vars(self._task)["run_step"] = self.run_step
 
     def deploy(self) -> None:
-        self._install_software(None)
-        self._write_files("")
-        for service in self._list_services(state="started", redefine=["all"]):
-            self._call("es_service", service)
-
-    def _read_schedules(self) -> Values:
-        return {}
-
-    def _resets_connections(self) -> None:
-        return None
-
-    def apply_defaults(self, _name: str, arguments: t.Any) -> t.Any:
-        return arguments
+        task = self._task
+        deploy.bring(task, has_software=True, has_files=True)
+        for service in build_service_arguments(task.plan, task.host_plan, state="started", redefine=["all"]):
+            self.run_step("es_service", service)
 
     def run_step(self, name: str, arguments: t.Any, **_how: t.Any) -> Values:
         host = self._direct.host()

@@ -33,6 +33,7 @@ def no_real_listeners(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def make_plan(clients: t.Any, machines: int = 3, **more: t.Any) -> t.Any:
     group = {"ansible_connection": "winrm", "eventstore_discovery": "seeds", "eventstore_firewall_clients": clients}
+    group["eventstore_version"] = "3.4.0"
     ips = {f"n{n}": {"eventstore_int_ip": f"10.0.0.{n}", "eventstore_ext_ip": f"10.1.0.{n}"} for n in range(1, 6)}
     return plan({name: {**group, **own, **more} for name, own in list(ips.items())[:machines]})
 

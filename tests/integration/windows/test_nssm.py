@@ -12,7 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from tests.doubles.windows import registry, services
 from tests.doubles.windows.wrappers import NSSM
 from tests.integration.windows.test_registration import CONFIG, NEW, OLD, PROGRAMS, UPGRADE, Node
-from tests.lab_site import wait_for
+from tests.support.lab_site import wait_for
 
 pytestmark = pytest.mark.slow  # the values alone: unit/module_utils/host/windows/test_windows_nssm.py
 

@@ -11,7 +11,7 @@ import yaml
 
 from ansible_collections.eventstore.cluster.plugins.modules import es_urlacl
 from tests.integration.windows.machines import Ansible, Windows
-from tests.lab_site import ROOT, changed, has_full_cluster
+from tests.support.lab_site import ROOT, changed, has_full_cluster
 
 NET = "127.0.195"
 
@@ -25,7 +25,8 @@ def test_the_examples_of_es_urlacl(tmp_path: Path) -> None:
         assert sorted(host.urlacl) == [f"http://192.168.1.11:{port}/" for port in (2113, 30777, 30778)]
 
 
-def test_the_five_modules_deploy_a_cluster_once(tmp_path: Path) -> None:
+@pytest.mark.parametrize("has_survivor", [False, True])
+def test_the_five_modules_deploy_a_cluster_once_unless_one_host_has_data(tmp_path: Path, has_survivor: bool) -> None:
     with contextlib.ExitStack() as stack:
         hosts = {}
         for number in (1, 2, 3):
@@ -37,10 +38,15 @@ def test_the_five_modules_deploy_a_cluster_once(tmp_path: Path) -> None:
             hosts[f"node{number}"] = host.variables
         ansible = Ansible(tmp_path / "ansible")
         (ansible.folder / "hosts.yml").write_text(yaml.safe_dump({"eventstore": {"hosts": hosts}}))
+        play = ("ansible-playbook", "-i", "hosts.yml", f"{ROOT}/examples/own_playbooks/deploy_on_windows.yml")
+        if has_survivor:
+            host.machine.put("d:\\es-data\\writer.chk", (4096).to_bytes(8, "little"))
+            refused = ansible.command(*play, "--limit", "node1")
+            assert "node3 has data" in " ".join(refused.stdout.split())
+            assert refused.returncode == 2
+            return
         for changes in (5, 0):
-            done = ansible.command(
-                "ansible-playbook", "-i", "hosts.yml", f"{ROOT}/examples/own_playbooks/deploy_on_windows.yml"
-            )
+            done = ansible.command(*play)
             assert done.returncode == 0, done.stdout + done.stderr
             assert changed(done.stdout) == dict.fromkeys(hosts, changes)
         assert has_full_cluster(NET)

@@ -17,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service
 from tests.doubles.windows import rights, services, shells, tasks
 from tests.doubles.windows.action import WithoutTask
 from tests.doubles.windows.machine import Machine
-from tests.lab_site import curl
+from tests.support.lab_site import curl
 
 IP = "127.0.181.11"
 OLD, NEW = "24.10.6", "26.1.0"

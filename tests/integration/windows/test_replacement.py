@@ -19,7 +19,7 @@ from tests.doubles.database import Database
 from tests.doubles.windows import registry, services
 from tests.doubles.windows.wrappers import NSSM
 from tests.integration.windows.test_registration import CONFIG, DATA, NEW, OLD, PROGRAMS, Node
-from tests.lab_site import wait_for
+from tests.support.lab_site import wait_for
 
 pytestmark = pytest.mark.slow  # the decisions alone: unit/module_utils/deploy/plan/test_on_windows.py
 

@@ -26,7 +26,7 @@ from tests.doubles.windows import cmdlets, programs, shells
 from tests.doubles.windows.action import WithoutTask
 from tests.doubles.windows.machine import Machine, Refused
 from tests.doubles.windows.wine.prefix import WINE, WINESERVER, Prefix
-from tests.lab_site import wait_for
+from tests.support.lab_site import wait_for
 
 SOURCE = pathlib.Path(__file__).parents[3] / "tests/doubles/windows/wine/service.c"
 COMPILER = "x86_64-w64-mingw32-gcc"

@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.task im
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import WindowsService
 from tests.doubles.windows.wine import dotnet
-from tests.lab_site import curl, wait_for
+from tests.support.lab_site import curl, wait_for
 
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(not dotnet.IS_INSTALLED, reason=dotnet.SKIP_REASON)]
 

@@ -23,11 +23,11 @@ import yaml
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from lab.dns.server import DnsServer
-from tests import writer
 from tests.doubles.windows.software import windows_archive
 from tests.doubles.windows.wrappers import NSSM
 from tests.integration.windows.machines import ROOT, Ansible, Windows
-from tests.lab_site import curl, wait_for
+from tests.support import writer
+from tests.support.lab_site import OPEN, curl, wait_for
 
 NET = "192.168.1"
 WAYS = ("winrm", "psrp", "ssh", "winrm", "psrp")
@@ -100,7 +100,7 @@ class Site:
         """The exit code, and the output in one line. Two controllers share no lock."""
         ansible = Ansible(self.folder / controller, self.inside)
         names = list(self.machines)[: self.planned]
-        hosts = {name: {**self.machines[name].variables, **self.variables} for name in names}
+        hosts = {name: {**OPEN, **self.machines[name].variables, **self.variables} for name in names}
         inventory = ansible.folder / "hosts.yml"
         inventory.write_text(yaml.safe_dump({"eventstore": {"hosts": hosts}}))
         path = playbook if playbook.endswith(".yml") else str(ROOT / f"playbooks/{playbook}.yml")

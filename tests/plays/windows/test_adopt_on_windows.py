@@ -14,7 +14,7 @@ import yaml
 from tests.doubles.windows import services
 from tests.integration.windows import hand_made
 from tests.integration.windows.machines import PASSWORD, ROOT, Ansible, Windows
-from tests.lab_site import curl, wait_for
+from tests.support.lab_site import curl, wait_for
 
 pytestmark = pytest.mark.slow  # more clusters, without playbooks: integration/windows/test_hand_made.py
 

@@ -18,8 +18,8 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.config.certificate_folder import make_authority
 from tests.doubles.windows import rights, updates
 from tests.integration.windows.machines import ROOT, Windows
-from tests.lab_site import curl, wait_for
 from tests.plays.windows.apart import Site, site_in
+from tests.support.lab_site import curl, wait_for
 
 pytestmark = pytest.mark.slow  # the files alone: integration/windows/test_data_on_windows.py
 

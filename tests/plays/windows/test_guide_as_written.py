@@ -20,7 +20,7 @@ from tests.doubles.windows.software import windows_archive
 from tests.integration.windows.machines import PASSWORD, ROOT, Ansible
 from tests.plays.windows.apart import Site, site_in
 
-GUIDE = (ROOT / "docs/docsite/rst/guide_windows.rst").read_text(encoding="utf-8")
+GUIDE = (ROOT / "docs/docsite/rst/windows.rst").read_text(encoding="utf-8")
 BLOCKS = [textwrap.dedent(text).strip() for text in re.findall(r"code-block:: \w+\n\n((?:    .*\n|\n)+)", GUIDE)]
 INVENTORY, COMMANDS, CURRENT_LINES, CURRENT_COMMANDS = BLOCKS[:4]
 QUORUM = "has quorum, 3 of 3 nodes in sync"
@@ -40,6 +40,8 @@ def follow(site: Site, inventory: str, commands: str) -> subprocess.CompletedPro
     made.replace(ansible.folder / variables["eventstore_archive"])
     checksum = made.with_name(f"{made.name}.sha256").read_text().strip()
     (ansible.folder / "hosts.yml").write_text(inventory.replace("0" * 64, checksum))
+    (ansible.folder / "group_vars").mkdir(exist_ok=True)
+    (ansible.folder / "group_vars/eventstore.yml").write_text("vault_admin_password: secret-of-admin\n")
     (ansible.folder / "password").write_text(PASSWORD)
     for line in re.findall(r"^\$ (ansible-playbook .*)", commands, re.MULTILINE):
         words = shlex.split(line.replace("--ask-pass", "--connection-password-file password"), comments=True)

@@ -14,8 +14,8 @@ import yaml
 from tests.doubles.windows import services
 from tests.integration.windows import by_hand
 from tests.integration.windows.machines import PASSWORD, ROOT, Ansible, Windows
-from tests.lab_site import append, curl, stored
 from tests.plays.migration import provide_group
+from tests.support.lab_site import append, curl, stored
 
 pytestmark = pytest.mark.slow  # from Linux: plays/test_migrate.py
 

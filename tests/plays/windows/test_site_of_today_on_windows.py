@@ -15,7 +15,7 @@ import yaml
 
 from tests.doubles.windows.software import windows_archive
 from tests.integration.windows.machines import ROOT, Ansible, Windows
-from tests.lab_site import changed, curl
+from tests.support.lab_site import changed, curl
 
 NET = "127.0.94"
 HOSTS = {"node1": "winrm", "node2": "psrp", "node3": "ssh"}

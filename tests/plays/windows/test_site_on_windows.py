@@ -21,7 +21,7 @@ from lab.dns.server import DnsServer
 from tests.doubles.windows import services
 from tests.doubles.windows.software import windows_archive
 from tests.integration.windows.machines import ROOT, Ansible, Windows
-from tests.lab_site import changed, curl, has_full_cluster, wait_for
+from tests.support.lab_site import OPEN, changed, curl, has_full_cluster, wait_for
 
 NET = "127.0.96"
 HOSTS = {"node1": "winrm", "node2": "psrp", "node3": "ssh"}
@@ -38,6 +38,7 @@ class Site:
         variables = {
             "eventstore_version": "3.4.0",
             "eventstore_cluster_dns": DNS,
+            **OPEN,
             "eventstore_archive": str(archive),
             "eventstore_archive_checksum": f"sha256:{archive.with_name(f'{archive.name}.sha256').read_text().strip()}",
         }

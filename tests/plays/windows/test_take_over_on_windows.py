@@ -14,8 +14,8 @@ import yaml
 from tests.doubles.windows import registry, services
 from tests.doubles.windows.wrappers import NSSM
 from tests.integration.windows.machines import PASSWORD, Windows
-from tests.lab_site import wait_for
 from tests.plays.windows.apart import NET, Site, site_in
+from tests.support.lab_site import wait_for
 
 pytestmark = pytest.mark.slow  # the decisions alone: unit/module_utils/deploy/plan/test_on_windows.py
 

@@ -12,26 +12,22 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action.internal import es_backup_proof, es_repository
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import summary
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results, settings
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results, settings, setup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     host_setup,
     rclone,
     rclone_setup,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import Settings
-from ansible_collections.eventstore.cluster.plugins.modules.internal import es_repository as repository_module
-from ansible_collections.eventstore.cluster.plugins.modules.internal import es_timers
 from tests.doubles.shared_repository import Bucket, bucket
-from tests.unit.action import test_es_repository_action, test_es_timers_action
-from tests.unit.action.test_es_timers_action import CONTINUOUS, Run
-from tests.unit.action.test_status_of_backups import make_action
+from tests.unit.plugin_utils.deploy import test_job_timers
+from tests.unit.plugin_utils.deploy.test_job_timers import CONTINUOUS, Run
 
 __all__ = ["bucket"]
-run, systemd, play = test_es_timers_action.run, test_es_timers_action.systemd, test_es_repository_action.play
-needs_systemd = test_es_timers_action.pytestmark
+run, systemd = test_job_timers.run, test_job_timers.systemd
+needs_systemd = test_job_timers.pytestmark
 
 
 @needs_systemd
@@ -42,14 +38,15 @@ def test_a_heartbeat_without_backups_causes_a_warning(run: Run, schedule: str) -
 
 
 @needs_systemd
-def test_site_warns_of_a_closed_drill_directory_and_ignores_the_order_of_hosts(run: Run, tmp_path: Path) -> None:
+@pytest.mark.usefixtures("run")
+def test_site_warns_of_a_closed_drill_directory_and_ignores_the_order_of_hosts(tmp_path: Path) -> None:
     def deploy(endpoints: str) -> t.Any:
         given = {"cluster": {"endpoints": list(endpoints)}, "drill_dir": "/drills", "nodes": [{"data": str(tmp_path)}]}
-        return run(arguments={"settings": given})
+        return test_job_timers.apply(setup.Request("a", "/a", str(tmp_path / "etc/a"), {"backup": "02:30"}, given))
 
-    with mock.patch.object(es_timers.access, "check_for_node", return_value=Problem("closed-directory", "closed", "")):
-        assert "Restore drills will fail" in str(deploy("abc")["warnings"])
-    assert [deploy(endpoints)["changed"] for endpoints in ("cba", "ab")] == [False, True]
+    with mock.patch.object(setup.access, "check_for_node", return_value=Problem("closed-directory", "closed", "")):
+        assert "Restore drills will fail" in str(deploy("abc").warnings)
+    assert [deploy(endpoints).is_changed for endpoints in ("cba", "ab")] == [False, True]
 
 
 def test_an_empty_variable_also_applies_to_a_job_that_stays() -> None:
@@ -68,34 +65,6 @@ def test_a_backup_that_stays_is_local_if_it_is_sent_or_has_no_repository() -> No
     direct = {"schedules": {}, "repository": "file", "local": False}
     assert settings.keep_jobs(["backup"], direct, {"send": "cp"})["local"]
     assert "local" not in settings.keep_jobs(["backup"], {"schedules": {}}, direct, ["repository"])
-
-
-def test_a_verification_gets_the_settings_of_the_inventory() -> None:
-    action = make_action(es_backup_proof, {"repository": "file"})
-    with (
-        mock.patch.object(es_backup_proof.repository_access, "build_arguments", return_value={"settings": "wanted"}),
-        mock.patch.object(es_backup_proof.HostAction, "run_on_posix", lambda self: dict(self._task.args)),
-    ):
-        assert action.run_on_posix()["settings"] == "wanted"
-
-
-@pytest.mark.usefixtures("play")
-def test_the_repository_is_set_up_with_the_facts_of_the_cluster(bucket: Bucket, monkeypatch) -> None:
-    (site := bucket.deploy("es1")).write("a")
-    site.back_up()
-    variables = {"eventstore_backup_repository": str(bucket.root.parent), "eventstore_backup_encryption": False}
-    action = make_action(es_repository, eventstore_clone_of="shop", ansible_play_hosts_all=["es1"], **variables)
-    machine = {"config_dir": str(bucket.folder), "nodes": [{"options": {"Db": str(site.db)}}]}
-    action.plan.update(is_unmanaged=True, hosts={"es1": machine})
-    action._templar.template, action.run_module = lambda value: value, mock.Mock(return_value={"failed": True})
-    action._lists_contents = lambda: False
-    action.run_on_posix()
-    params = {name: spec.get("default") for name, spec in repository_module.ARGUMENTS.items()}
-    params |= {**action.run_module.call_args.args[0], "database": "another"}
-    monkeypatch.setattr(rclone_setup, "provide", mock.Mock(return_value=None))
-    with mock.patch.object(host_setup, "set_up", return_value={"id": "a"}) as set_up:
-        assert "backup_export" in str(repository_module.run(params, check=True)["lines"])
-    assert (params["data"], set_up.call_args.args[3].original) == ([str(site.db)], "shop")
 
 
 def test_an_outage_does_not_give_the_jobs_the_proxy_of_a_login(monkeypatch) -> None:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the controller fetches and prints of a backup, and when it may ignore a host that cannot list its own."""
+"""What the controller fetches and prints of a backup."""
 
 from __future__ import annotations
 
@@ -11,8 +11,6 @@ from unittest.mock import Mock
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.action import es_backup
-from ansible_collections.eventstore.cluster.plugins.action.internal import es_backup_info, es_backup_proof
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import windows_host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import backups
@@ -59,35 +57,7 @@ def test_a_backup_on_windows_is_fetched_but_has_no_repository(tmp_path: Path, mo
         (es_backup, {"size": 9, "directory": "/b"}, True, "a backup would copy about 9 B to /b"),
         (es_backup, {"size": 9, "uploaded": "B"}, False, "backup B is in the repository"),
         (es_backup, {}, True, ""),
-        (es_backup_proof, {"seconds": 1, "msg": "intact"}, False, "intact; 1.0 s"),
-        (
-            es_backup_proof,
-            {**MADE, "backup": "B", "event": ""},
-            False,
-            "a node started with backup B has its log up to 1; 1.0 s",
-        ),
-        (es_backup_proof, {"backup": "B"}, True, "backup B would be verified"),
-        (es_backup_proof, {"backup": ""}, True, ""),
     ],
 )
 def test_only_what_was_done_is_printed(plugin: object, result: Result, check: bool, text: str) -> None:
     assert "".join(make_action(plugin, {}, check=check).describe(result)) == text
-
-
-def test_only_a_brief_listing_hides_a_failure() -> None:
-    assert make_action(es_backup_info, {"failed": True}).run_on_posix() == {"failed": True}
-    assert make_action(es_backup_info, {"failed": True}, brief=True).run_on_posix() == {"changed": False}
-    assert make_action(es_backup_info, {"last": {}}, brief=True).run_on_posix() == {"last": {}}
-
-
-def test_a_windows_host_that_cannot_list_is_not_one_without_backups(monkeypatch: pytest.MonkeyPatch) -> None:
-    def ask(**given: object) -> t.Any:
-        return make_action(es_backup_info, {}, cluster="orders", **given).on_windows(SimpleNamespace(name="es1"))
-
-    monkeypatch.setattr(backups, "has_backup", lambda _host, _path, _cluster, name: name == "B")
-    monkeypatch.setattr(backups, "describe_backups", Mock(side_effect=HostError("silent")))
-    assert (ask(backup="B")["exists"], ask(brief=True)) == (True, {"changed": False})
-    with pytest.raises(HostError, match="silent"):
-        ask()
-    with pytest.raises(HostError, match="does not run on Windows"):
-        ask(command="list")

@@ -13,6 +13,7 @@ from types import SimpleNamespace
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.action.es_distribution import ActionModule
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import refusals
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Result, TaskFailure
 
 
@@ -21,6 +22,7 @@ class Host:
 
     def __init__(self, folder: Path) -> None:
         self.folder, self.runs, self.received = folder, list[Result](), list[str]()
+        self.look: Result = {}
         (folder / "a").write_text("program")
         with zipfile.ZipFile(folder / "es.zip", "w") as archive:
             archive.writestr("EventStore-OSS-Linux-v4.1.4/eventstored", "program")
@@ -49,6 +51,8 @@ class Host:
         action._task = SimpleNamespace(args={name: value for name, value in given.items() if value}, check_mode=check)
         action.run_module, action.put_file = run_module, put_file
         action._find_needle = lambda _kind, name: self.folder / name
+        action.variables = {"inventory_hostname": "es1", "preflight_look": self.look}
+        action.plan = {"hosts": {"es1": {"software": {"home": "/opt/4.1.4"}}}}
         action.run_on_posix()
 
 
@@ -60,6 +64,24 @@ def host(tmp_path: Path) -> Host:
 def test_a_needed_archive_is_installed_from_its_copy_on_the_host(host: Host) -> None:
     host.install(["archive"], {})
     assert (host.received, host.runs[1]["src"], host.runs[1]["remote_src"]) == (["es.zip"], "/remote/es.zip", True)
+
+
+@pytest.mark.parametrize(
+    ("is_ours", "is_installed", "check", "received"),
+    [
+        (True, False, False, ["es.zip", "a", "b"]),
+        (False, False, False, []),
+        (True, True, False, []),
+        (True, False, True, []),
+    ],
+)
+def test_a_host_that_is_known_to_lack_the_version_gets_all_files_at_once(
+    host: Host, monkeypatch: pytest.MonkeyPatch, is_ours: bool, is_installed: bool, check: bool, received: list[str]
+) -> None:
+    monkeypatch.setattr(refusals, "is_ours", lambda _task: is_ours)
+    host.look["software_installed"] = is_installed
+    host.install([], {}, check=check)
+    assert (host.received, len(host.runs)) == (received, 1)
 
 
 def test_a_program_is_replaced_without_the_archive_and_with_its_checksum(host: Host) -> None:

@@ -11,10 +11,13 @@ from ansible.plugins.shell import powershell, sh
 
 from ansible_collections.eventstore.cluster.plugins.action import es_gossip_facts
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
-from tests.doubles.gossip.answers import HEALTHY, REFUSED, Network, node
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import names
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import router
+from tests.doubles.gossip.answers import HEALTHY, REFUSED, Network, cluster_of, node
 
 ENDPOINTS = ["10.0.0.1:2113"]
-FROM_HOST = {"views": [{"address": ENDPOINTS[0]}], "problems": []}
+FROM_HOST = {"master": None, "members": [], "managers": [], "views": [], "problems": []}
+HOSTVARS = {f"node{n}": {"ansible_host": f"10.0.0.{n}"} for n in (1, 2, 3)}
 
 
 @pytest.fixture
@@ -115,12 +118,13 @@ def test_arguments_are_held_against_the_module_s_own_specification(run, args, ex
 def test_without_endpoints_the_host_lists_them_and_then_asks_them(monkeypatch):
     sent = []
 
-    def run_step(_action, _name, arguments):
-        sent.append(arguments["gossip"])
+    def call(_action, function, params, host):
+        sent.append({**params, "host": host})
         own = {"address": "a:2113", "internal": "10.0.0.1:2113", "host": "node1"}
-        return {"endpoints": [own, {"address": "b:2113", "internal": "10.0.0.2:2113"}]}
+        listed = [own, {"address": "b:2113", "internal": "10.0.0.2:2113"}]
+        return listed if function is es_gossip_facts.local_cluster.list_endpoints else {}
 
-    monkeypatch.setattr(es_gossip_facts.ActionModule, "run_step", run_step)
+    monkeypatch.setattr(es_gossip_facts.host_calls, "call", call)
     task = MagicMock(action="eventstore.cluster.es_gossip_facts", async_val=0, args={}, delegate_to=None)
     connection = MagicMock(transport="ssh", _shell=sh.ShellModule())
     action = es_gossip_facts.ActionModule(task, connection, MagicMock(), MagicMock(), MagicMock(), MagicMock())
@@ -146,3 +150,51 @@ def test_an_unknown_quorum_is_a_warning(run, capsys):
     result, _module = run({"endpoints": ENDPOINTS}, ask=Network(HEALTHY).ask)
     told = " ".join([*result.get("warnings", ()), *capsys.readouterr().err.split()])
     assert "only 1 of 3 nodes were queried" in told
+
+
+@pytest.mark.parametrize(
+    "endpoints",
+    [
+        [f"{ip}:2113" for ip in HEALTHY],
+        [f"{ip}:2112" for ip in HEALTHY],
+        ["10.0.0.2:30777"],
+        ["orders.test:30778"],
+        ["orders.test:2112"],
+    ],
+)
+def test_the_facts_are_the_same_however_one_asks(run, monkeypatch, endpoints):
+    def fail(*_name):
+        raise OSError("only the hosts know this name")
+
+    monkeypatch.setattr(names, "lookup", fail)
+    monkeypatch.setattr(router.Router, "lookup", lambda *_name: list(HEALTHY), raising=False)
+    result, _module = run({"endpoints": endpoints}, ask=Network(HEALTHY).ask, hostvars=HOSTVARS)
+    gossip = result["ansible_facts"]["es_gossip"]
+    assert gossip["master"]["address"] == "10.0.0.1:2113"
+    assert [(each["host"], each["address"]) for each in gossip["members"]] == [
+        (f"node{n}", f"10.0.0.{n}:2113") for n in (1, 2, 3)
+    ]
+    assert {(each["host"], each["address"]) for each in gossip["managers"]} == {
+        (f"node{n}", f"10.0.0.{n}:30778") for n in (1, 2, 3)
+    }
+    assert (gossip["leader"], gossip["followers"]) == ("node1", ["node2", "node3"])
+
+
+@pytest.mark.parametrize(
+    ("states", "hosts", "leader", "followers"),
+    [
+        (cluster_of("Slave", "Master", "Slave"), "abc", "b", ["a", "c"]),
+        (cluster_of("Master", "Slave", "Slave dead"), "abc", "a", ["b"]),
+        (cluster_of("Master", "Slave", "CatchingUp"), "abc", "a", ["b"]),
+        (cluster_of("Unknown", "Slave dead", "Slave dead"), "abc", "", []),
+        (HEALTHY, "aab", "a", ["b"]),
+        (HEALTHY, "abb", "a", ["b"]),
+        (HEALTHY, ["a", "", "c"], "a", ["c"]),
+        (HEALTHY, ["", "b", "c"], "", []),  # either host may have the leader too
+    ],
+)
+def test_the_followers_are_the_other_hosts_that_are_in_sync(run, states, hosts, leader, followers):
+    endpoints = [{"address": f"{ip}:2113", "host": host} for ip, host in zip(states, hosts)]
+    result, _module = run({"endpoints": endpoints}, ask=Network(states).ask, hostvars={host: {} for host in "abc"})
+    gossip = result["ansible_facts"]["es_gossip"]
+    assert (gossip["leader"], gossip["followers"]) == (leader, followers)

@@ -74,9 +74,9 @@ WARNED = [
     ["- include_role: {name: '{{ chosen }}'}", "- module_of_that_role: {}"],
 ]
 CASES = [[text] for text, _said in REFUSED] + PASSED + WARNED
-# Without 'after' hooks, es_hooks does not connect to the host.
+# Without 'after' hooks, the step does not connect to the host.
 CHECK = """
-- eventstore.cluster.es_hooks: {state: "{{ state | default('begun') }}"}
+- eventstore.cluster.es_step: {run: "{{ step | default('hooks.begin') }}", has_turn: "{{ has_turn | default(omit) }}"}
   register: checked
   ignore_errors: true
 """
@@ -102,7 +102,7 @@ def output(tmp_path_factory: pytest.TempPathFactory) -> str:
         own = {f"hooks/case{number}-{position}.yml": text for position, text in enumerate(texts)}
         files.update({name: text.replace("ITSELF", Path(name).name) for name, text in own.items()})
         hosts[f"case{number}"] = {"eventstore_turn": {"before": list(own)}}
-    hosts["early"] = {"eventstore_turn": {"before": ["hooks/bad.yml"]}, "state": "checked"}
+    hosts["early"] = {"eventstore_turn": {"before": ["hooks/bad.yml"]}, "step": "hooks.check", "has_turn": True}
     files["hosts.json"] = json.dumps({"all": {"hosts": hosts, "vars": {"ansible_connection": "local"}}})
     for name, text in files.items():
         (project / name).parent.mkdir(parents=True, exist_ok=True)

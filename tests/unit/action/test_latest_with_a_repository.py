@@ -7,9 +7,9 @@ import typing as t
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action.internal import es_backup_find
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import lookup
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import backup_choice
 
 NOW = "20261231T000000Z"
 UPLOADED = "20261210T000000Z-es1-database"
@@ -22,8 +22,8 @@ def describe(name: str, position: int, database: str = "ours") -> dict[str, t.An
 
 
 def make_places(*local: dict[str, t.Any], **listed: object) -> lookup.Places:
-    found = {"backups": [describe(UPLOADED, 100)], "latest": LOG, "error": None, "doubt": None, **listed}
-    return lookup.Places({"es1": local}, stored=es_backup_find._parse_stored(found, "latest", []))
+    found: t.Any = {"backups": [describe(UPLOADED, 100)], "latest": LOG, "error": None, "doubt": None, **listed}
+    return lookup.Places({"es1": local}, stored=backup_choice._parse_stored(found, "latest", []))
 
 
 @pytest.mark.parametrize(

@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import sys
 import typing as t
 from unittest.mock import MagicMock
 
@@ -19,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import terminal
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, TaskFailure
+from tests.doubles.arguments import parse_arguments
 
 GROUP = "eventstore_inventory_group"
 
@@ -58,7 +58,7 @@ def test_a_command_for_this_machine_gets_its_name() -> None:
 
 
 def test_commands_in_warnings_have_the_inventory_and_the_group(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(sys, "argv", ["ansible-playbook", "eventstore.cluster.site", "-i", "hosts.yml"])
+    monkeypatch.setattr("ansible.context.CLIARGS", parse_arguments(["eventstore.cluster.site", "-i", "hosts.yml"]))
     warning = str(Remedy("To check", Playbook("status")))
     for _nested_step in range(2):
         (warning,) = run(lambda text=warning: {"warnings": [text]}, **{GROUP: "a"})["warnings"]

@@ -37,13 +37,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     upload,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import clone
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import planner, run
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import clone_steps, planner
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import (
     stored_files,
     stored_task,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import backups, transfer
 from tests.doubles import backup_repository, logs
 from tests.doubles.backup_repository import also_with_rclone
@@ -139,7 +138,7 @@ def read_checkpoint(cluster: Cluster, name: str) -> int:
 
 def list_stored(cluster: Cluster) -> dict[str, t.Any]:
     path = str(cluster.folder / "es1/repository.json")
-    return dict(stored_task.list_stored({"repository": path, "cluster": "orders", "target": ""})["stored"])
+    return dict(stored_task.list_stored(stored_task.Access("orders", path)))
 
 
 def damage(path: Path) -> None:
@@ -247,12 +246,12 @@ def test_a_damaged_segment_is_refused_with_the_log_before_it(cluster: Cluster, o
 def test_a_clone_tells_an_unmounted_share_from_an_original_without_a_repository(
     cluster: Cluster, original: Original
 ) -> None:
-    params = {"repository": str(cluster.folder / "es1/repository.json"), "cluster": "production", "target": "orders"}
-    assert stored_task.list_stored(params)["stored"]["error"] is None
+    access = stored_task.Access("production", str(cluster.folder / "es1/repository.json"), "orders")
+    assert stored_task.list_stored(access)["error"] is None
     shutil.rmtree(original.root)
-    assert "there is no repository" in stored_task.list_stored(params)["stored"]["error"]["text"]
+    assert "there is no repository" in str(stored_task.list_stored(access)["error"])
     with pytest.raises(StorageError):
-        stored_task.find_stored_point(params, "100")
+        stored_task.find_stored_point(access, "100")
 
 
 def test_a_misspelt_original_of_a_clone_is_named(cluster: Cluster, original: Original) -> None:
@@ -366,7 +365,7 @@ def test_files_are_verified_before_the_old_data_are_deleted(cluster: Cluster, or
 
 
 def change_users(cluster: Cluster, draft: str, writer: logs.Writer, monkeypatch: pytest.MonkeyPatch) -> str:
-    """Do as es_clone on es1, with a node that continues the log as ``writer`` does. Return the name of the result."""
+    """Replace the passwords on es1, whose node continues the log as ``writer`` does. Return the name of the result."""
 
     def run_node(scratch: Path, *_more: object) -> list[str]:
         for path in writer.close().glob("*"):
@@ -379,7 +378,7 @@ def change_users(cluster: Cluster, draft: str, writer: logs.Writer, monkeypatch:
     monkeypatch.setattr(clone, "_run_node", run_node)
     software = trial_start.Software("", "26.1.0", {"Db": str(cluster.db["es1"])})
     made, _changes = clone.make_from_draft(draft, "orders", software, None, 1)
-    run.record_staged_clone(notes.open_run_state(), "es1", made.pack())
+    cluster.open().record_staged_clone(made.pack())
     return made.name
 
 
@@ -419,7 +418,7 @@ def test_a_clone_changes_the_users_where_there_is_room_or_else_in_a_local_backup
     )
     cluster.plan(backup="latest", clone_of="orders")
     assert bool(cluster.draft()) == (full != HOSTS)
-    assert cluster._plan["worker"] == worker
+    assert clone_steps.choose_worker(cluster.open()) == worker
     assert [host for host, db in cluster.db.items() if not list(db.glob(".restore-*"))] == list(full)
     received = [read_chunks(each.path / "db") for host in HOSTS for each in cluster.open_store(host).all()]
     assert received == [read_chunks(original.writer.directory)] * (full == HOSTS)
@@ -457,12 +456,12 @@ def test_a_damaged_backup_is_refused_with_the_same_log_from_an_earlier_one(
     assert manifest
     original.ship(8)
     next((original.root / "objects").glob(manifest.objects["db/chunk-000001.000000"].sha256 + "*")).unlink()
-    params = {"repository": str(cluster.folder / "es1/repository.json"), "cluster": "orders", "target": "orders"}
+    access = stored_task.Access("orders", str(cluster.folder / "es1/repository.json"), "orders")
     name = list_stored(cluster)["latest"]
     same = name.replace(manifest.backup.name, older)
     with pytest.raises(CorruptionError, match=f"corrupt or missing.*backup_name={same}"):
-        stored_task.describe_stored(params, name)
-    assert "event-8" in stored_task.describe_stored(params, same)["lines"][1]
+        stored_task.describe_stored(access, name)
+    assert "event-8" in stored_task.describe_stored(access, same)["lines"][1]
 
 
 def test_a_log_that_ends_just_before_an_epoch_keeps_the_earlier_one(cluster: Cluster, original: Original) -> None:
@@ -612,18 +611,21 @@ def test_an_outage_does_not_change_the_log_of_a_restore_that_has_begun(
     cluster: Cluster, twice_restored: Original, is_down_first: bool
 ) -> None:
     original, away = twice_restored, twice_restored.root.with_name("away")
+    until = DROPPED_TIME
     if is_down_first:
         original.root.rename(away)
-    interrupt_and_lose_staged_files(cluster)
+        with pytest.raises(ServiceError, match="may have more events up to that time") as refusal:
+            cluster.plan(until=until)
+        until = refusal.value.remedies[-1].commands[0].facts()["variables"]["restore_until"]
+    interrupt_and_lose_staged_files(cluster, until)
     if is_down_first:
-        assert "The repository may have more events" in str(cluster.said)
-        cluster.plan(until=DROPPED_TIME)  # which does not need the repository
+        cluster.plan(until=until)  # which does not need the repository
     else:
         original.root.rename(away)
         with pytest.raises(Failed, match="repository"):
             cluster.plan(until=DROPPED_TIME)
     away.rename(original.root)
-    cluster.restore(until=DROPPED_TIME)
+    cluster.restore(until=until)
     expect(cluster, *range(1, 8 if is_down_first else 9))
 
 

@@ -24,16 +24,23 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     history_marker,
     move_aside,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import Result, RunState
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.linked_index import warn_of_linked_index
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import sources, spans
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import (
+    restorable,
+    sources,
+    spans,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import file_reasons
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.blueprint import Blueprint
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.file_reuse import Delta, Match
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.pieces import Piece, sample
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import cut_task, planner
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import (
+    node_restore,
+    outcome,
+    planner,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.plan import RestorePlan
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.request import RestoreRequest
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.run import RestoreRun
@@ -41,10 +48,12 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action i
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import transfer
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.restore_transfers import RestoreTransfers
 from tests.doubles import logs
+from tests.doubles.cuts import make_query
 from tests.doubles.logs import NOON, SECOND
 from tests.doubles.restores import HOSTS, Cluster, Failed
 from tests.unit.module_utils.recovery.restore.staging import test_in_place
 from tests.unit.module_utils.recovery.restore.staging.test_in_place import Host, read_index
+from tests.unit.module_utils.recovery.restore.steps.test_coordinator import Notebook
 from tests.unit.module_utils.recovery.restore.steps.test_cut_task import BEFORE_DELETIONS, at, real
 from tests.unit.module_utils.recovery.restore.steps.test_planner import work
 
@@ -298,7 +307,7 @@ def test_the_end_of_a_listed_span_includes_its_last_event(cluster: Cluster, hist
     for aside in list(cluster.folder.glob("es?/data/before-restore-*")) if source == "restored" else ():
         shutil.rmtree(aside)
     asked = {"path": str(cluster.folder / "es1/backups"), "cluster": "orders", "data": [str(cluster.db["es1"])]}
-    cluster.restore(until=spans.format_spans(cut_task.find_spans(asked)["spans"])[1].split()[2])
+    cluster.restore(until=spans.format_spans(restorable.find_spans(make_query(asked)))[1].split()[2])
     history.expect(*range(1, 3 if source == "restored" else 8))
 
 
@@ -377,9 +386,8 @@ def test_on_windows_no_undo_is_promised(cluster: Cluster, monkeypatch: pytest.Mo
     cluster.run("replace")
     monkeypatch.setattr(RestoreRun, "is_windows", True)
     cluster.run("review")
-    (advice,) = cluster.run("advise", HOSTS[:1])
-    assert advice["outcome"]["to_do"][-1].startswith("This restore cannot be undone: on Windows")
-    assert not any(result["changed"] for result in cluster.run("tidy"))
+    assert cluster.advise()["to_do"][-1].startswith("This restore cannot be undone: on Windows")
+    assert not any(cluster.run("tidy"))
 
 
 def test_old_data_that_are_the_only_source_are_not_deleted_to_make_room(
@@ -540,7 +548,7 @@ def test_an_approved_plan_is_frozen_and_deletes_nothing_that_it_does_not_name(
     cluster.plan(backup=history.back_up("es2"), discard="orders")
     with pytest.raises(ServiceError, match="cannot be changed"):
         cluster.run("decide", HOSTS[:1])
-    assert not any(result["changed"] for result in cluster.run("discard"))
+    assert not any(cluster.run("discard"))
     history.expect(*range(1, 7))
 
 
@@ -553,29 +561,23 @@ def test_a_clone_plans_twice_and_reports_what_its_first_plan_has_dropped(cluster
     cluster.run("look")
     with pytest.raises(ServiceError, match="has no plan yet"):
         cluster.run("stage")
-    assert cluster.run("decide", HOSTS[:1])[0]["named"] == name
+    cluster.run("decide", HOSTS[:1])
+    assert cluster.open().plan.named == name
     for step in ("survey", "describe", "measure"):
         cluster.run(step)
-    (approved,) = cluster.run("approve", HOSTS[:1])
-    assert dropped in approved["outcome"]["facts"]
-    assert dropped not in approved["lines"]
-    assert not any("Passwords" in line for line in approved["outcome"]["to_do"])
+    cluster.run("approve", HOSTS[:1])
+    advice = outcome.build(cluster.open())
+    assert dropped in advice["facts"]
+    assert dropped not in cluster.open().plan.format_lines()
+    assert not any("Passwords" in line for line in advice["to_do"])
     cluster.stage()
     cluster.complete()
     history.expect(*range(1, 7))
 
 
-def test_an_invalid_point_is_reported_by_one_host(cluster: Cluster) -> None:
+def test_an_invalid_point_gets_no_plan(cluster: Cluster) -> None:
     with pytest.raises(ConfigError, match="expected a time with a zone"):
         cluster.plan(until="yesterday")
-    assert cluster.run("look", HOSTS[1:]) == [{"changed": False}] * 2
-
-
-def test_the_steps_of_the_playbook_of_2_4_still_restore(cluster: Cluster, history: History) -> None:
-    cluster.plan(until=at(3))
-    for step in ("stage", "replace", "finish"):
-        cluster.run(step)
-    history.expect(1, 2)
 
 
 def test_the_log_to_index_is_counted_in_bytes_and_not_in_positions(cluster: Cluster, history: History) -> None:
@@ -644,16 +646,18 @@ TABLE = "index/table"
 
 
 class CorruptHosts:
-    """Finds each file of a blueprint corrupt, and has no space for a rebuild. ``deltas``: what es_restore was given."""
+    """Finds each file of a blueprint corrupt, and has no space for a rebuild. ``modes``: how it was to stage."""
 
     def __init__(self) -> None:
-        self.deltas: list[Result] = []
+        self.modes: list[node_restore.Mode] = []
         self.show = mock.Mock()
 
-    def run(self, _host: str, _module: str, arguments: Result, **_how: bool) -> Result:
-        self.deltas.append(arguments["delta"])
-        corrupt = list(Blueprint.unpack(arguments["delta"]["blueprint"]).pieces)
-        return {"progress": {"missing": corrupt, "corrupt": corrupt}, "cost": work(2, 2, rebuild=2)["es1"]["a"]}
+    def call(self, function: object, _order: object, source: node_restore.Source, how: t.Any) -> object:
+        if function is node_restore.measure:
+            return node_restore.Measurement(work(2, 2, rebuild=2)["es1"]["a"])
+        self.modes.append(how)
+        corrupt = list(Blueprint.unpack(source.blueprint).pieces)
+        return {"missing": corrupt, "corrupt": corrupt}
 
 
 def open_run(folder: Path, blueprints: dict[str, Blueprint], hosts: t.Any = None, discard: str = "") -> RestoreRun:
@@ -663,7 +667,7 @@ def open_run(folder: Path, blueprints: dict[str, Blueprint], hosts: t.Any = None
     cluster: t.Any = {"version": "26.1.0", "cluster": {}, "hosts": {"es1": machine, "es2": machine}}
     request = RestoreRequest("orders", ["es1", "es2"], fetch_directory=str(folder), restore_discard=discard)
     for host in ("es2", "es1"):
-        run = RestoreRun(request, cluster, host, hosts, RunState(str(folder)), "")
+        run = RestoreRun(request, cluster, host, hosts, Notebook(folder), "")
         run.reset_state()
         with run.update_report() as report:
             report.blueprint = blueprints[host].pack() if host in blueprints else ""
@@ -685,9 +689,9 @@ def test_the_rebuild_of_a_corrupt_index_must_fit_too(tmp_path: Path) -> None:
     sources, hosts = {"es1": Blueprint("b", "orders", "", "", {}, {TABLE: sample(Path(__file__))})}, CorruptHosts()
     with pytest.raises(ServiceError, match="restore_discard=orders"):
         RestoreTransfers(open_run(tmp_path, sources, hosts), mock.Mock()).stage(is_relayed=False)
-    assert not any(delta["discard_index"] for delta in hosts.deltas)
+    assert not any(mode.deletes_old_index for mode in hosts.modes)
     assert RestoreTransfers(open_run(tmp_path, sources, hosts, "orders"), mock.Mock()).stage(is_relayed=False)
-    assert hosts.deltas[-1]["discard_index"]
+    assert hosts.modes[-1].deletes_old_index
 
 
 def test_a_copy_of_the_backup_that_has_its_index_is_preferred(tmp_path: Path) -> None:
@@ -723,7 +727,7 @@ def test_its_data_do_not_pass_for_the_original_history(tmp_path: Path, monkeypat
 
 
 # ----------------------------------------------------------------------------------------------------------------------
-# A copy of the playbook restore of 2.4.0 lacks the step abandon. After a refusal, it must change no data either.
+# After a refusal, the later steps change no data, even without the step abandon.
 
 
 def read_chunks(cluster: Cluster) -> dict[Path, bytes]:
@@ -739,7 +743,8 @@ def test_no_node_is_restored_if_one_has_no_space(
 
     cluster.plan(backup=history.back_up("es1"))
     monkeypatch.setattr(node_copy, "require_space", require_space)
-    assert [result["waits"] for result in cluster.run("stage")] == [False, True, False]
+    cluster.run("stage")
+    assert cluster.open().waiting_hosts == ["es2"]
     with pytest.raises(Failed) as failure:
         cluster.run("replace")
     assert not list(cluster.folder.glob("es?/data/before-restore-*"))
@@ -756,7 +761,8 @@ def test_no_old_data_are_deleted_for_a_corrupt_backup(
         planner, "choose_data_to_delete", lambda _request, plan, _work: dataclasses.replace(plan, delete_data_on=HOSTS)
     )
     cluster.plan(backup=name, discard="orders")
-    assert all(result["waits"] for result in cluster.run("stage"))
+    cluster.run("stage")
+    assert cluster.open().waiting_hosts == list(HOSTS)
     with pytest.raises((Failed, ServiceError), match="no intact copy"):
         cluster.run("discard")
     assert read_chunks(cluster) == before

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import typing as t
 from types import SimpleNamespace
+from unittest import mock
 
 import pytest
 from ansible.errors import AnsibleError
@@ -12,6 +13,7 @@ from ansible.errors import AnsibleError
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import overview, summary
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import progress
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import findings
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.migration_status import add_migration
 from tests.doubles import pages
 from tests.doubles.gossip.answers import REFUSED, judge, node
@@ -37,7 +39,6 @@ def show(group: str, **states: State | None) -> tuple[str, bool]:
         hostvars[host] = {
             "eventstore_cluster_name": NAMES[host],
             "eventstore_migrate_from": "" if host == "old" else "old",
-            "status_services": {"partner_nodes": nodes[host]},
         }
     variables = {
         "eventstore_inventory_group": group,
@@ -48,7 +49,8 @@ def show(group: str, **states: State | None) -> tuple[str, bool]:
     plan = {"cluster_name": NAMES[group], "hosts": {group: {}}}
     action = SimpleNamespace(variables=variables, plan=plan, resolve=lambda value: value)
     gossip = pages.healthy() if states[group]["running"] else judge(*(node(number, REFUSED) for number in (1, 2, 3)))
-    shown = add_migration(action, gossip, {group: {"nodes": nodes[group]}})
+    with mock.patch.object(findings, "recall_status", lambda host: {"partner_nodes": nodes[host]}):
+        shown = add_migration(action, gossip, {group: {"nodes": nodes[group]}})
     lines = overview.format_cluster_table(shown, pages.plan("host1", "host2", "host3"), is_status=True)
     return "\n".join(line.text for line in lines), shown["healthy"]
 

@@ -10,13 +10,16 @@ from unittest import mock
 import pytest
 from ansible.errors import AnsibleActionFail, AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.action.internal import es_cut, es_jobs, es_report, es_servers
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import backups
-from tests.doubles import pages
-from tests.unit.action.test_es_jobs_action import SCHEDULE, describe_host, list_facts, run
-from tests.unit.playbooks.yaml_tasks import find
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import backups, job_review
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import backups as backup_steps
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import report, servers, status, summary
+from tests.doubles import pages, steps
+from tests.doubles.backup_steps import Play, play
+from tests.unit.plugin_utils.recovery.test_job_review import SCHEDULE, describe_host, list_facts, make_review_task, run
 
+__all__ = ["play"]
 DAY = 86400
 FRESH = {"backup": {"age": 1}, "sent": {"age": 1}}
 CONTESTED = Problem("backup-contested", "two logs compete", "").facts()
@@ -25,47 +28,50 @@ STORED = {"backups": [], "latest": "b", "until": "noon", "error": None, "doubt":
 
 def make_action(module: t.Any, arguments: t.Any = (), **variables: object) -> t.Any:
     task = mock.MagicMock(args=dict(arguments), async_val=0, check_mode=False, diff=False, delegate_to=None)
-    action = module.ActionModule(task, *[mock.MagicMock()] * 5)
+    action = module.ActionModule(task, *[mock.MagicMock(template=lambda value: value)] * 5)
     machine = {"nodes": [], "manager": {"service": "es"}, "exporter": None, "platform": "linux"}
     plan = {"hosts": dict.fromkeys(["es1", "es2"], machine), "endpoints": [], "cluster_name": "orders"}
     action.variables = {"preflight_plan": plan, "inventory_hostname": "es1", **variables}
     return action
 
 
-def run_jobs(arguments: t.Any, host: t.Any, **variables: object) -> t.Any:
-    action = make_action(es_jobs, arguments, hostvars={"es1": host, "es2": host}, **variables)
-    return action.run(task_vars=action.variables)
+def show_status(host: t.Any, *, is_unmanaged: bool = True, **options: object) -> str:
+    """Return what status prints for a healthy cluster, with these findings on each host."""
+    plan = {**pages.plan("host1", "host2", "host3"), "is_unmanaged": is_unmanaged, "problems": [], "endpoints": [{}]}
+    known = {"hostvars": {"host1": host}, "ansible_play_hosts": ["host1"], "ansible_play_hosts_all": []}
+    task: t.Any = steps.make_task({"preflight_plan": plan, **known, **options})
+    task.read_looks, review = lambda: {"host1": host["found"]}, run({"es1": host})
+    answer = summary.Answer({**pages.healthy(), "watched": {"seconds": 1.0}})
+    unchanged = mock.Mock(side_effect=lambda gossip, *_others: gossip["problems"])
+    with (
+        mock.patch.multiple(status, add_ways_back=unchanged, add_half_done_changes=unchanged),
+        mock.patch.multiple(status, _ask=lambda *_task, **_how: (answer, []), _find_drift=lambda *_given: []),
+        mock.patch.object(status.migration_status, "add_migration", lambda _task, gossip, _looks: gossip),
+        mock.patch.object(job_review, "review_hosts", return_value=review),
+        mock.patch.object(report, "show") as show,
+    ):
+        status.show(task)
+    return str(show.call_args_list)
 
 
 def list_codes(result: t.Any) -> list[str]:
-    return [problem["code"] for problem in result["problems"]]
+    return [problem["code"] for problem in result.problems]
 
 
 @pytest.mark.parametrize("is_unmanaged", [False, True])
 @pytest.mark.parametrize("code", ["backup-contested", "job-mismatch", "unmanaged-mismatch", "disk-full"])
-def test_status_fails_for_backups_only_on_request(code: str, is_unmanaged: bool) -> None:
+def test_status_fails_for_any_doubt_about_the_backups_on_request(code: str, is_unmanaged: bool) -> None:
     is_stored = code == "backup-contested"
     host = describe_host({}, FRESH, problem=CONTESTED if is_stored else None)
     registered = {
-        find("status", "es_servers").get("register"): host["found"],
-        find("status", "es_cut").get("register"): host["stored"],
+        "stored": host["stored"],
+        **SCHEDULE,
     }
 
     def run_status(is_required: bool) -> str:
         problems = [] if is_stored else [Problem(code, "found on a host", "").facts()]
-        action = make_action(es_report, {"wait": {"status": True, "backups": is_required, "problems": problems}})
-        action.run_step = lambda _name, arguments: run_jobs(arguments, registered)
-
-        def wait(params: t.Any) -> t.Any:
-            params["gossip"] = pages.healthy()
-            action._add_status(params, params["gossip"])
-            return {}
-
-        action._wait_and_summarize, action._find_drift, action.read_looks = wait, lambda *_given: [], dict
-        plan = {**pages.plan("host1", "host2", "host3"), "is_unmanaged": is_unmanaged}
-        unchanged = mock.Mock(side_effect=lambda gossip, *_others: gossip["problems"])
-        with mock.patch.multiple(es_report, add_ways_back=unchanged, add_half_done_changes=unchanged):
-            return str(action.run(task_vars={"preflight_plan": plan, "ansible_play_hosts_all": [], "hostvars": {}}))
+        seen = {**registered, "found": {**host["found"], "problems": problems}}
+        return show_status(seen, is_unmanaged=is_unmanaged, status_require_backups=is_required, status_fail=False)
 
     said = run_status(is_required=False)
     assert (code in said, "Last backup: 0 min ago" in said) == (True, True)
@@ -75,54 +81,47 @@ def test_status_fails_for_backups_only_on_request(code: str, is_unmanaged: bool)
 
 
 @pytest.mark.parametrize("is_unmanaged", [False, True])
-@pytest.mark.parametrize("answer", [{"problems": [Problem("job-mismatch", "stopped", "").facts()]}, AnsibleError("no")])
-def test_timers_that_are_stopped_or_unknown_are_reported(answer: object, is_unmanaged: bool) -> None:
-    action = make_action(es_servers, {"nodes": [], "jobs": True}, **SCHEDULE)
-    action.plan.update(provider="systemd", is_unmanaged=is_unmanaged)
-    action.plan["hosts"]["es1"] = mock.MagicMock()
-    action._inspect_nodes = lambda _look: {"problems": [], "nodes": [{}], "roles": {} if is_unmanaged else {"db": ""}}
-    action.run_step = mock.Mock(side_effect=[answer])
-    assert list_codes(action.run_on_posix()) == ["job-mismatch"]
-    action.run_step.assert_called_once_with("es_timers", {"inspect": True})
+@pytest.mark.parametrize("answer", [[Problem("job-mismatch", "stopped", "").facts()], AnsibleError("no")])
+def test_timers_that_are_stopped_or_unknown_are_reported(monkeypatch, tmp_path, answer, is_unmanaged: bool) -> None:
+    monkeypatch.setattr("ansible.constants.DEFAULT_LOCAL_TMP", str(tmp_path))
+    plan = {"hosts": {"es1": {}}, "is_unmanaged": is_unmanaged}
+    action: t.Any = steps.make_task({"preflight_plan": plan, **SCHEDULE})
+    monkeypatch.setattr(servers.job_timers, "inspect", inspect := mock.Mock(side_effect=[answer]))
+    found = {"problems": [], "nodes": [{}], "roles": {} if is_unmanaged else {"db": ""}}
+    with mock.patch.object(servers, "inspect_nodes", return_value=found):
+        servers.inspect(action, jobs=True)
+    assert [problem["code"] for problem in action.read_looks()["es1"]["problems"]] == ["job-mismatch"]
+    inspect.assert_called_once_with(action)
 
 
-@pytest.mark.parametrize("answer", [{"failed": True, "msg": "no Python"}, AnsibleError("no"), es_cut.TimeIsUp()])
-def test_a_repository_that_was_not_read_is_a_fault(answer: object) -> None:
-    with mock.patch.object(es_cut.es_restore.ActionModule, "act", side_effect=[answer]):
-        stored = make_action(es_cut)._check_protection()
-    result = run({"es1": describe_host({}, FRESH), "es2": {**describe_host({}), "stored": stored}})
-    assert list_codes(result) == result["backup_faults"] == ["backup-storage"]
+def test_a_repository_that_was_not_read_is_a_fault() -> None:
+    unread = describe_host({}, problem=Problem("backup-storage", "the repository was not read", "").facts())
+    result = run({"es1": describe_host({}, FRESH), "es2": unread})
+    assert list_codes(result) == result.faults == ["backup-storage"]
     assert "Last backup verification: unknown" in list_facts(result)
-
-
-def test_unreadable_data_are_not_taken_for_lost_ones() -> None:
-    action = make_action(es_cut, ansible_play_hosts=["es1"], hostvars={"es1": describe_host({"has_data": None})})
-    action._params = {"registered": "found"}
-    assert action._find_newest_log() == ""
 
 
 @pytest.mark.parametrize(("kind", "title"), [("backup", "backup"), ("sent", "off-site copy")])
 @pytest.mark.parametrize("age", [3 * DAY, -DAY])
 def test_one_host_needs_a_recent_backup_and_copy(kind: str, title: str, age: int) -> None:
     old = describe_host({}, {**FRESH, kind: {"age": age}})
-    assert run({"es1": old})["backup_faults"] == [f"no {title} of the last 2 days is known"]
-    assert run({"es1": old, "es2": describe_host({}, FRESH)})["backup_faults"] == []
+    assert run({"es1": old}).faults == [f"no {title} of the last 2 days is known"]
+    assert run({"es1": old, "es2": describe_host({}, FRESH)}).faults == []
 
 
 def test_a_recent_backup_of_the_old_site_is_not_enough() -> None:
     promoted = describe_host({"history": "promotion-900@20261218T120000Z"})
-    assert run({"es1": describe_host({"history": "original"}, FRESH), "es4": promoted})["backup_faults"]
+    assert run({"es1": describe_host({"history": "original"}, FRESH), "es4": promoted}).faults
 
 
-def test_the_jobs_of_a_host_come_from_its_own_variables_or_from_the_play() -> None:
+def test_the_jobs_of_a_host_come_from_its_own_variables() -> None:
     failed = {"found": {"last": FRESH, "jobs": {"send": {"code": "failed", "text": ""}}}}
     uploads = {f"eventstore_backup_{name}": "set" for name in ("schedule", "repository", "dir")}
-    assert run({"es1": failed, "es2": failed | uploads})["backup_faults"] == ["the job send has failed on es2"]
-    assert list_codes(run_jobs({"registered": "found"}, failed, **uploads)) == ["job-failed"] * 2
+    assert run({"es1": failed, "es2": failed | uploads}).faults == ["the job send has failed on es2"]
 
 
 def test_the_metrics_speak_for_a_host_that_has_jobs_and_was_not_read() -> None:
-    with mock.patch.object(es_jobs.ActionModule, "_ask", return_value={"es2": {"send": "failed"}}) as ask:
+    with mock.patch.object(job_review._Reviewer, "_ask", return_value={"es2": {"send": "failed"}}) as ask:
         assert list_codes(run({"es1": describe_host({}), "es2": SCHEDULE, "es3": {}})) == ["job-failed"]
     ask.assert_called_once_with(["es2"])
 
@@ -130,26 +129,27 @@ def test_the_metrics_speak_for_a_host_that_has_jobs_and_was_not_read() -> None:
 @pytest.mark.parametrize(("job", "is_fault"), [("backup", True), ("send", True), ("scavenge", False), ("proof", False)])
 def test_a_scheduled_backup_job_is_a_fault_if_only_the_metrics_show_its_failure(job: str, is_fault: bool) -> None:
     hosts = {"es1": describe_host({}, FRESH), "es2": {**SCHEDULE, "eventstore_scavenge_schedule": "04:00"}}
-    action = make_action(es_jobs, {"registered": "found"}, hostvars=hosts)
+    action = make_review_task(hosts)
     action.plan["endpoints"].append({"host": "es2", "kind": "manager", "address": "127.0.0.1:30778"})
     answer = mock.Mock(body=f'eventstore_machine_job_failed{{job="{job}",reason="disk-full"}} 1\n'.encode())
-    with mock.patch.object(es_jobs.sweep.Sweeper, "sweep", return_value=[answer]):
-        result = action.run(task_vars=action.variables)
+    with mock.patch.object(job_review.sweep.Sweeper, "sweep", return_value=[answer]):
+        result = run(hosts, action)
     assert list_codes(result) == ["job-failed"]
-    assert result["backup_faults"] == ([f"the job {job} has failed on es2"] if is_fault else [])
+    assert result.faults == ([f"the job {job} has failed on es2"] if is_fault else [])
 
 
 def test_known_corruption_is_a_problem() -> None:
-    with mock.patch.object(es_jobs.verification.last_verification, "report", return_value=Problem("corrupt", "", "")):
+    with mock.patch.object(
+        job_review.verification.last_verification, "report", return_value=Problem("corrupt", "", "")
+    ):
         assert list_codes(run({"es1": describe_host({"verification": {"faults": {"db/chunk": "short"}}})})) == [
             "corrupt"
         ]
 
 
 def test_a_listing_with_a_doubt_promises_nothing() -> None:
-    result = run_jobs(
-        {"registered": "found", "stored": STORED | {"doubt": CONTESTED}}, describe_host({}, {"uploaded": {"age": 1}})
-    )
+    found = {"es1": {"last": {"uploaded": {"age": 1}}, "jobs": {}}}
+    result = job_review.review_listings(make_review_task({"es1": SCHEDULE}), found, STORED | {"doubt": CONTESTED})
     assert (list_codes(result), "could cost all events" in list_facts(result)[-1]) == (["backup-contested"], True)
 
 
@@ -173,31 +173,9 @@ def test_the_newest_drill_is_shown(days: int, tone: str) -> None:
     hosts = {}
     for host, age in (("es1", 30), ("es2", days), ("es3", -30)):
         hosts[host] = describe_host({}, {"drill": {"age": age * DAY, "name": "0@a", "restore_s": age}})
-    drill, estimate = run(hosts)["backups"][-2:]
-    assert (drill["value"], drill["tone"]) == (f"{days} days ago on es2; it served 0@a", tone)
-    assert f"about {days} s" in estimate["value"]
-
-
-@pytest.mark.parametrize("hosts", [[], ["es1"]])
-def test_the_controller_lists_the_repository_if_no_host_can(monkeypatch, hosts: list[str]) -> None:
-    monkeypatch.setattr(es_cut.repository_access, "build_arguments", lambda *_given: {"settings": "{}"})
-    monkeypatch.setattr(es_cut.rclone, "find_program", lambda: "rclone")
-    monkeypatch.setattr(es_cut.stored_task, "check_stored", lambda _given: {"stored": STORED})
-    action, shown = make_action(es_cut, ansible_play_hosts=hosts), list[str]()
-    action._params, action._show, action.run_module = (
-        {},
-        shown.extend,
-        lambda _given: {"stored": {"lacks_rclone": True}},
-    )
-    assert action._check_stored() == {"stored": STORED}
-    assert ("To restore everything" in str(shown)) == (not hosts)
-
-
-def test_the_spans_of_the_repository_join_those_of_the_hosts() -> None:
-    local, stored = ({"database": "d", "after": start * 10**8, "until": (start + 2) * 10**8} for start in (1, 2))
-    action = make_action(es_cut, ansible_play_hosts=["es1"], hostvars={"es1": {"found": {"spans": [local]}}})
-    action._params = {"registered": "found", "fetch": "", "stored": {"spans": [stored]}}
-    assert action._show_spans()["spans"] == [{**local, "until": stored["until"]}]
+    drill, estimate = run(hosts).facts[-2:]
+    assert (drill.value, drill.tone) == (f"{days} days ago on es2; it served 0@a", tone)
+    assert f"about {days} s" in estimate.value
 
 
 @pytest.mark.parametrize(
@@ -210,18 +188,20 @@ def test_the_spans_of_the_repository_join_those_of_the_hosts() -> None:
         ({"code": "failed", "text": "exited with 6"}, "FAILED, never sent"),
     ],
 )
-def test_status_and_backups_show_the_heartbeat(last: t.Any, line: str) -> None:
+def test_status_and_backups_show_the_heartbeat(play: Play, last: t.Any, line: str) -> None:
     found = {"jobs": {"heartbeat": last} if last else {}, "last": FRESH, "backups": []}
     host = {"found": found, "eventstore_backup_heartbeat": "curl t0ken", **SCHEDULE}
-    with mock.patch.object(es_jobs, "show") as show:
-        result = run_jobs({"registered": "found", "table": True}, host)
-    show.assert_any_call(f"Heartbeat: {line} on es1, es2")
-    assert f"{line} on es1, es2" in [fact["value"] for fact in result["backups"]]
+    for name in ("es1", "es2"):
+        notes.keep(backup_steps.NOTED.of(name), found)
+    backup_steps.show_table(make_review_task({"es1": host, "es2": host}))
+    assert f"Heartbeat: {line} on es1, es2" in play.read_lines()
+    result = run({"es1": host, "es2": host})
+    assert f"{line} on es1, es2" in [fact.value for fact in result.facts]
     assert list_codes(result) == ["job-failed"] * 2 * ("FAILED" in line)
-    assert (result["backup_faults"], "t0ken" in str(result)) == ([], False)
+    assert (result.faults, "t0ken" in str(result)) == ([], False)
 
 
 @pytest.mark.parametrize("variables", [{}, {"eventstore_backup_heartbeat": False}])
 def test_a_cluster_without_a_heartbeat_has_no_line_for_it(variables: t.Any) -> None:
     host = {"found": {"jobs": {}, "last": FRESH}, **variables, **SCHEDULE}
-    assert "Heartbeat" not in str(run_jobs({"registered": "found"}, host))
+    assert "Heartbeat" not in str(run({"es1": host}))

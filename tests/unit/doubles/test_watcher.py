@@ -7,8 +7,8 @@ import socket
 
 import pytest
 
-from tests.lab_site import wait_for
-from tests.watcher import Watcher, Writer, find_longest_pause
+from tests.support.lab_site import wait_for
+from tests.support.watcher import Watcher, Writer, find_longest_pause
 
 
 def test_a_writer_that_waits_for_a_stopping_node_makes_no_pause() -> None:

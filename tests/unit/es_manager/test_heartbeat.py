@@ -21,13 +21,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs i
     calendar,
     health,
     results,
+    setup,
     timers,
     units,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import Settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.lease import LeaseHeld
-from ansible_collections.eventstore.cluster.plugins.modules.internal import es_timers
 from es_manager import check, jobs
 
 HOUR, DAY = 3600, 86400
@@ -141,12 +141,12 @@ def test_a_long_backup_after_a_reboot_does_not_silence_it(host: Host, is_reboot:
 @pytest.mark.parametrize(("job", "due_s"), [("backup", 14.5 * HOUR), ("proof", 5 * DAY + 17 * HOUR)])
 def test_a_job_that_hangs_is_overdue_also_in_status(host: Host, job: str, due_s: float) -> None:
     host.settings["schedules"] = schedules = {job: SCHEDULES[job]}
-    params = {"name": "es", "program": __file__, "config": f"{host.folder}/jobs.json"}
+    request = setup.Request("es", __file__, f"{host.folder}/jobs.json", schedules, {})
     results.note_start(host.data, job)
     for seconds, is_overdue in ((due_s + HOUR, False), (600, True)):
         host.wait(seconds)
         assert host.beats() != is_overdue
-        problems = es_timers._inspect(mock.Mock(params=params, settings={}), schedules)
+        problems = setup._inspect(request)
         assert any("overdue" in each.text for each in problems) == is_overdue
     host.touch(f"es-{job}.timer")  # a new schedule
     assert host.beats()
@@ -223,16 +223,8 @@ def test_a_job_that_is_always_killed_silences_it_and_slows_down(host: Host) -> N
 def test_turning_drills_off_ends_their_alarm_but_moving_them_does_not(host: Host) -> None:
     results.note_failure(host.data, "proof", results.Failure("failed", "no space", in_drill=True))
     for wanted, beats in (({"drill_dir": "/larger"}, False), ({}, True)):
-        list(es_timers._end_drills(es_timers.Jobs({}, wanted), json.dumps({**host.settings, "drill_dir": "/small"})))
+        list(setup._end_drills(setup.Jobs({}, wanted), json.dumps({**host.settings, "drill_dir": "/small"})))
         assert host.beats() == beats
-
-
-def test_the_module_that_stores_the_command_does_not_log_it() -> None:
-    module = object.__new__(es_timers.TimersModule)
-    module.params = {"settings": {"heartbeat": "curl t0ken"}}
-    with mock.patch.object(es_timers.DiscreetModule, "_log_invocation"):
-        module._log_invocation()
-    assert ("t0ken" in str(module.params), module.settings["heartbeat"]) == (False, "curl t0ken")
 
 
 def test_a_failed_drill_outlasts_later_failures_of_its_job(host: Host) -> None:

@@ -23,10 +23,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs i
     calendar,
     health,
     results,
+    setup,
     timers,
     units,
 )
-from ansible_collections.eventstore.cluster.plugins.modules.internal import es_timers
 from es_manager import check, disks, jobs, metrics
 from tests.unit.es_manager import test_heartbeat
 from tests.unit.es_manager.test_heartbeat import DAY, HOUR, SCHEDULES, Host
@@ -110,7 +110,7 @@ def test_each_note_reaches_its_metric(any_host: Host) -> None:
 
 
 def turn_drills_off(host: Host) -> None:
-    list(es_timers._end_drills(es_timers.Jobs({}, {}), json.dumps({**host.settings, "drill_dir": "/drills"})))
+    list(setup._end_drills(setup.Jobs({}, {}), json.dumps({**host.settings, "drill_dir": "/drills"})))
 
 
 def test_a_failure_needs_no_drill_to_end_once_drills_are_turned_off(host: Host) -> None:

@@ -16,7 +16,6 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.filter import es_backup_node
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
@@ -29,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs i
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import settings as job_settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.verification import Report
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.lease import LeaseHeld
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import backup as backup_steps
 from es_manager import jobs
 from tests.doubles import memory_storage
 from tests.doubles.database import Database, back_up
@@ -157,17 +157,19 @@ def test_nothing_is_scavenged_if_the_backup_fails(tmp_path: Path, settings, monk
     assert settings["done"] == []
 
 
-@pytest.mark.parametrize(("first", "done"), [(None, ["scavenge"]), (False, ["scavenge"]), (True, [])])
-def test_a_full_backup_disk_stops_the_scavenge_only_on_request(tmp_path: Path, settings, monkeypatch, first, done):
+@pytest.mark.parametrize("stored", [{}, {"scavenge_backup": True}, {"scavenge_backup": False}])
+def test_a_full_backup_disk_stops_the_scavenge(tmp_path: Path, settings, monkeypatch, stored) -> None:
+    """No release stores the key unless the inventory sets its variable."""
+
     def refuse(_task: t.Any, **_how: t.Any) -> t.NoReturn:
         raise jobs.ServiceError("0 MiB are free", codes=["backup-storage"])
 
-    data = make_log(tmp_path / "data", b"order-1")
+    make_log(tmp_path / "data", b"order-1")
     monkeypatch.setattr(jobs.node_backup, "run", refuse)
-    with pytest.raises(jobs.ServiceError) if first else contextlib.nullcontext():
-        jobs.scavenge_nodes({**settings, "scavenge_backup": first})
-    assert settings["done"] == done
-    assert (data / "last-run-backup").exists() == (first is None)
+    is_waived = stored.get("scavenge_backup") is False
+    with contextlib.nullcontext() if is_waived else pytest.raises(jobs.ServiceError):
+        jobs.scavenge_nodes({**settings, **stored})
+    assert settings["done"] == ["scavenge"] * is_waived
 
 
 def test_a_skipped_backup_is_not_reported_as_made(tmp_path: Path, settings, monkeypatch) -> None:
@@ -547,12 +549,12 @@ def test_each_scavenge_that_is_due_has_a_backup_of_its_own(host: Host, scavenged
 
 def test_the_journal_says_whether_a_scavenge_has_a_backup(host: Host, capsys) -> None:
     host.answer(jobs.node_backup, "run", "backup", ServiceError("full", codes=["backup-storage"]), MADE)
-    for wanted, words in (
-        (False, "backup is false"),
-        (None, "without a new backup"),
-        (None, "scavenge: /backups/made"),
+    for wanted, status, words in (
+        (False, 0, "backup is false"),
+        (None, 1, "full"),
+        (None, 0, "scavenge: /backups/made"),
     ):
-        assert host.run("scavenge", scavenge_backup=wanted) == 0
+        assert host.run("scavenge", scavenge_backup=wanted) == status
         assert words in "".join(capsys.readouterr())
 
 
@@ -619,10 +621,10 @@ def choose(monkeypatch):
 
     def run(verbosity: int, tried: dict[str, bool]) -> list[str]:
         lines: list[str] = []
-        monkeypatch.setattr(es_backup_node, "show", lines.append)
-        monkeypatch.setattr(es_backup_node.Display(), "verbosity", verbosity)
+        monkeypatch.setattr(backup_steps, "show", lines.append)
+        monkeypatch.setattr(backup_steps.Display(), "verbosity", verbosity)
         hosts = ["es1", "es2", "es3", "es4", "es5"]
-        es_backup_node.es_backup_node(judge(*sweep(HEALTHY, [5]).views), hosts, explain=True, tried=tried)
+        backup_steps._begin(backup_steps._Attempt(judge(*sweep(HEALTHY, [5]).views), hosts, [], tried))
         return lines
 
     return run

@@ -88,11 +88,20 @@ def stop(data: Path, monkeypatch: pytest.MonkeyPatch, node: MagicMock, *, check:
     return scavenge.run({"state": "stopped", "job": JOB, "data": str(data)}, check=check, machine=MagicMock())
 
 
-@pytest.mark.parametrize(("code", "kept"), [("interrupted", ""), ("no-quorum", "no-quorum")])
-def test_a_stop_reaches_the_job_that_waits(tmp_path: Path, systemd: Systemd, monkeypatch, code: str, kept: str) -> None:
+@pytest.mark.parametrize(
+    ("failure", "kept"),
+    [
+        (results.Failure("interrupted", "by a shutdown", is_waiting=True), ""),
+        (results.Failure("interrupted", "it was killed"), "interrupted"),
+        (results.Failure("no-quorum", ""), "no-quorum"),
+    ],
+)
+def test_a_stop_reaches_the_job_that_waits(
+    tmp_path: Path, systemd: Systemd, monkeypatch, failure: results.Failure, kept: str
+) -> None:
     idle = MagicMock(stop=lambda: False, current=lambda: "")
     systemd.active.add(SERVICE)
-    results.note(str(tmp_path), "scavenge", code, "")
+    results.note_failure(str(tmp_path), "scavenge", failure)
     assert (stop(tmp_path, monkeypatch, idle, check=True)["changed"], systemd.commands) == (True, [])
     assert [stop(tmp_path, monkeypatch, idle)["changed"] for _run in range(2)] == [True, False]
     assert systemd.active == {TIMER}

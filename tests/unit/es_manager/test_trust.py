@@ -164,7 +164,7 @@ def test_an_election_is_seen_by_what_the_members_say_themselves(trusting: Trust,
     trusting.answered(TWO, ClusterInfo((a_member(TWO, time_stamp="2026-11-28T12:00:01.5Z"),), TWO))
     assert states(trusting) == {ONE: "Master", TWO: "Slave"}
     clock.now += 1
-    # Hearsay of before the election has a higher position, and used to win.
+    # Hearsay of before the election has a higher position, but must not win.
     before = a_member(ONE, "Slave", epoch_number=3, writer_checkpoint=999)
     trusting.posted(ClusterInfo((before,), SEED), SEED.host)
     assert states(trusting) == {ONE: "Master", TWO: "Slave"}

@@ -9,6 +9,7 @@ from ansible.utils.display import Display
 from jinja2 import StrictUndefined
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_plan import FilterModule
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import inventory_plan
 
 es_plan = FilterModule().filters()["es_plan"]
 HOSTS = ["node1", "node2", "node3"]
@@ -25,7 +26,9 @@ class Variables(dict):
 
 
 def hostvars(**node2):
-    made = {host: Variables(ansible_host=f"192.168.1.1{n}") for n, host in enumerate(HOSTS, 1)}
+    made = {
+        host: Variables(ansible_host=f"192.168.1.1{n}", eventstore_version="3.4.0") for n, host in enumerate(HOSTS, 1)
+    }
     made["node2"].update(node2)
     return made
 
@@ -70,7 +73,7 @@ def fail():
     ],
 )
 def test_a_template_that_fails_is_named(value, said, monkeypatch):
-    monkeypatch.setitem(FilterModule.filters.__globals__, "UNDEFINED_STAY", True)  # as up to ansible-core 2.18
+    monkeypatch.setattr(inventory_plan, "UNDEFINED_STAY", True)  # as up to ansible-core 2.18
     with pytest.raises(AnsibleFilterError) as caught:
         es_plan(HOSTS, hostvars(eventstore_database_options=value))
     assert "node2: eventstore_database_options: " in str(caught.value)
@@ -101,7 +104,7 @@ class Vaulted:
 
 
 def test_vaulted_values_are_texts_whatever_is_in_them(monkeypatch):
-    monkeypatch.setitem(FilterModule.filters.__globals__, "UNDEFINED_STAY", True)
+    monkeypatch.setattr(inventory_plan, "UNDEFINED_STAY", True)
     options = {"CertificatePassword": Vaulted("{{ pw }}"), "ExtHttpPrefixes": [Vaulted("http://a:2113/")]}
     made = es_plan(HOSTS, hostvars(eventstore_database_options=options, eventstore_ext_tcp_port=Vaulted("3113")))
     assert made["problems"] == []

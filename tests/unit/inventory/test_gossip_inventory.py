@@ -264,3 +264,12 @@ def test_an_expression_may_name_the_host_and_what_an_earlier_source_says_of_it(r
     read(inventory, strict=False, compose={"full_name": "inventory_hostname ~ '.' ~ (site | default('west'))"})
     assert inventory.hosts["es2"].vars["full_name"] == "es2.east"
     assert inventory.hosts["10.0.0.1"].vars["full_name"] == "10.0.0.1.west"
+
+
+@pytest.mark.usefixtures("asked")
+def test_the_leader_in_the_facts_has_its_name_in_the_inventory(read):
+    assert read().groups["eventstore"].vars["es_gossip"]["leader"] == "10.0.0.2"
+    earlier = InventoryData()
+    earlier.add_host("es2", "all")
+    earlier.set_variable("es2", "ansible_host", "10.0.0.2")
+    assert read(earlier).groups["eventstore"].vars["es_gossip"]["leader"] == "es2"

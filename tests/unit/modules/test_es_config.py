@@ -17,9 +17,9 @@ import yaml
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, file_text
+from tests.support.unknown_version import NEXT
 from tests.unit.saved_files import FORMS, KEY
 from tests.unit.saved_files import OPTIONS as SAVED_OPTIONS
-from tests.unknown_version import NEXT
 
 OPTIONS = {
     "Db": "/srv/es-data",
@@ -176,7 +176,7 @@ def test_a_bare_machine_in_check_mode(run_module, tmp_path):
 )
 def test_bad_input_is_refused_before_anything_is_written(es_config, path, args, message):
     path.write_text("Log: /l\n")
-    result = es_config(**args)
+    result = es_config(exclusive=True, **args)
     assert result["failed"]
     assert message in result["msg"]
     assert path.read_text() == "Log: /l\n"
@@ -415,7 +415,7 @@ def test_other_options_comments_and_order_are_kept(es_config, path):
 
 def test_exclusive_removes_other_options(es_config, path):
     path.write_text("Log: /l\n")
-    assert es_config()["diff"][0]["before"] == "Log: /l\n"
+    assert es_config(exclusive=True)["diff"][0]["before"] == "Log: /l\n"
     assert path.read_text() == TEXT
 
 
@@ -446,8 +446,8 @@ def test_an_option_of_the_built_in_manager_only_if_asked_for(es_config, path):
 
 def test_backup(es_config, path):
     path.write_text("Log: /l\n")
-    assert "backup_file" not in es_config(backup=True, check=True)
-    with open(es_config(backup=True)["backup_file"]) as backup:
+    assert "backup_file" not in es_config(backup=True, exclusive=True, check=True)
+    with open(es_config(backup=True, exclusive=True)["backup_file"]) as backup:
         assert backup.read() == "Log: /l\n"
     assert "backup_file" not in es_config(backup=True)
 
@@ -546,7 +546,7 @@ def test_a_file_with_a_secret_is_read_by_the_group_of_its_directory(es_config, p
     path.write_text("IntIp: 10.0.0.1\n")
     os.chown(path, 0, 0)
     path.chmod(0o644)
-    es_config(options={"CertificatePassword": SECRET})
+    es_config(options={"CertificatePassword": SECRET}, exclusive=True)
     assert (path.stat().st_gid, mode(path)) == (65534, 0o640)
     os.chown(path, 0, 7)  # as the operator wants it
     assert not es_config(options={"CertificatePassword": SECRET})["changed"]
@@ -701,7 +701,7 @@ def test_a_file_that_the_server_reads_as_another_user_stays_readable(es_config, 
     assert "stays readable by all" in str(result["warnings"])
     assert not es_config(exclusive=False, options={"WorkerThreads": 7})["changed"]
     path.write_text("WorkerThreads: 7\n")
-    assert "can no longer read it" in str(es_config(options={"CertificatePassword": SECRET})["warnings"])
+    assert "can no longer read it" in str(es_config(options={"CertificatePassword": SECRET}, exclusive=True))
     assert mode(path) == 0o640
 
 
@@ -780,19 +780,22 @@ def test_a_file_without_a_directory_is_absent(tmp_path: Path, run_module, path: 
     assert not result["changed"]
 
 
-def test_options_that_disappear_by_default_are_named_and_backed_up(es_config, path):
+@pytest.mark.parametrize("check", [True, False])
+def test_a_task_without_exclusive_removes_no_option(es_config, path, check):
     path.write_text(TEXT)
-    checked = es_config(options={"cluster-size": 1}, check=True)
-    assert files(path) == [path.name]
-    result = es_config(options={"cluster-size": 1})
-    (warning,) = result["warnings"]
-    assert "removes Db, IntIp, DiscoverViaDns, GossipSeed from" in warning
-    assert "exclusive: false" in warning
-    assert checked["warnings"] == [warning]
-    assert Path(result["backup_file"]).read_text() == TEXT
-    again = es_config(options={"cluster-size": 1})
-    assert not again["changed"]
-    assert not again.get("warnings")
+    result = es_config(options={"cluster-size": 1}, check=check)
+    assert result["failed"]
+    assert "remove Db, IntIp, DiscoverViaDns, GossipSeed" in result["msg"]
+    assert "exclusive: false" in result["msg"]
+    assert "exclusive: true" in result["msg"]
+    assert (files(path), path.read_text()) == ([path.name], TEXT)
+
+
+def test_no_file_is_written_if_one_of_them_would_lose_options(run_module, tmp_path):
+    (tmp_path / "old.yaml").write_text(TEXT)
+    given = [{"path": str(tmp_path / name), "kind": "database", "options": {"Db": "/x"}} for name in ("a", "old.yaml")]
+    assert "exclusive: false" in run_module("es_config", {"version": "3.4.0", "files": given})["msg"]
+    assert [each.read_text() for each in tmp_path.iterdir()] == [TEXT]
 
 
 @pytest.mark.parametrize(
@@ -809,8 +812,8 @@ def test_no_warning_or_backup_if_exclusive_is_given_or_no_option_disappears(es_c
 def test_sections_and_their_settings_that_disappear_are_named_without_values(es_config, path):
     path.write_text("Insecure: true\nLicensing: {LicenseKey: hunter2}\nArchive: {Enabled: false, StorageType: S3}\n")
     result = es_config(version="26.1.0", options={"Insecure": True, "Archive": {"Enabled": False}})
-    assert "removes Licensing, Archive:StorageType from" in result["warnings"][0]
-    assert "hunter2" not in str(result["warnings"])
+    assert "remove Licensing, Archive:StorageType" in result["msg"]
+    assert "hunter2" not in result["msg"]
 
 
 @pytest.mark.parametrize(

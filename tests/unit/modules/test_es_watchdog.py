@@ -110,3 +110,21 @@ def test_a_directory_in_its_place_is_refused_even_if_forced(run_module, path):
 def test_a_missing_directory_is_named(run_module, tmp_path):
     result = run_module("es_watchdog", {"path": str(tmp_path / "no" / "w.esconfig"), "nodes": [A]})
     assert "is missing" in result["msg"]
+
+
+@pytest.mark.parametrize("secret", [["--certificate-password", "hush-hush"], ["--certificate-password=hush-hush"]])
+def test_a_password_is_hidden_from_the_output_and_from_other_accounts(run_module, path, secret):
+    added = run_module("es_watchdog", {"path": str(path), "nodes": [A + secret]}, diff=True)
+    assert ("hush-hush" in path.read_text(), stat.S_IMODE(path.stat().st_mode)) == (True, 0o640)
+    removed = run_module("es_watchdog", {"path": str(path), "nodes": [A]}, diff=True)
+    assert "********" in removed["diff"][0]["before"]
+    assert "hush-hush" not in repr((added, removed))
+
+
+def test_a_refusal_does_not_quote_a_password(run_module, path):
+    path.write_text("--certificate-password old-secret\n")
+    damaged = run_module("es_watchdog", {"path": str(path), "nodes": [A]})
+    unwritable = run_module("es_watchdog", {"path": str(path), "nodes": [[*A, "--certificate-password", "new secret"]]})
+    assert (damaged["failed"], unwritable["failed"]) == (True, True)
+    assert "old-secret" not in repr(damaged)
+    assert "new secret" not in repr(unwritable)

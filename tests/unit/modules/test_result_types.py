@@ -10,20 +10,12 @@ import pytest
 import yaml
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import types as gossip
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import HostState, NodeState
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import HostState
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.result_types import Process, ServiceResult
 from ansible_collections.eventstore.cluster.plugins.modules import es_gossip_facts, es_service
-from ansible_collections.eventstore.cluster.plugins.modules.internal import es_preflight, es_servers
 from tests.unit.plugin_utils.windows.test_windows_preflight import controller, look, planned  # noqa: F401 -- a fixture
 
-PREFLIGHT = yaml.safe_load(es_preflight.RETURN)
-SERVERS = yaml.safe_load(es_servers.RETURN)
 GOSSIP = yaml.safe_load(es_gossip_facts.RETURN)["ansible_facts"]["contains"]["es_gossip"]["contains"]
-
-
-def select(documented: t.Mapping[str, t.Any], *conditions: str) -> set[str]:
-    """Return the results that are returned under one of these conditions."""
-    return {name for name, result in documented.items() if result["returned"].startswith(conditions)}
 
 
 def list_named_keys(result: t.Mapping[str, t.Any]) -> set[str]:
@@ -33,21 +25,11 @@ def list_named_keys(result: t.Mapping[str, t.Any]) -> set[str]:
     )
 
 
-def test_the_state_of_a_host_has_the_documented_keys() -> None:
-    documented = select(PREFLIGHT, "always", "on Linux", "on Windows") | select(SERVERS, "with O(nodes)")
-    from_ansible, from_restore = {"changed", "warnings", "unreachable"}, {"silent"}
-    assert set(HostState.__annotations__) == documented | from_ansible | from_restore
-
-
-def test_the_state_of_a_node_has_the_documented_keys() -> None:
-    documented = list_named_keys(PREFLIGHT["nodes"])
-    of_hold = {"operation", "owner", "since"}
-    assert documented - of_hold <= set(NodeState.__annotations__)
-
-
-def test_windows_returns_what_is_documented_as_always_returned() -> None:
-    returned = set(look(planned())) - {"changed", "warnings"}
-    assert returned == select(PREFLIGHT, "always") - {"stop_all_needed"}  # the action plugin adds that one
+def test_windows_returns_the_keys_that_the_checks_of_all_hosts_rely_on() -> None:
+    of_checks = {"problems", "notes", "full_disks", "unreached_peers", "software_installed", "variable_records"}
+    of_servers = {"running", "others", "nodes", "deployed", "last_versions", "full_stop_mark", "full_stop_begun"}
+    of_account = {"absent_user", "absent_group", "absent_home"}
+    assert of_checks | of_servers | of_account <= set(look(planned())) <= set(HostState.__annotations__)
 
 
 def test_the_gossip_facts_have_the_documented_keys() -> None:

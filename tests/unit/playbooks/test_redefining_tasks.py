@@ -9,15 +9,12 @@ import yaml
 from tests.unit.playbooks.yaml_tasks import PLAYBOOKS, ROOT, TASKS, list_tasks
 
 # Playbook -> the parts of a service that any of its starts may change. An upgrade and a take-over also change it with
-# the options upgrade and replaces, and es_machine does when it writes the configuration.
+# the options upgrade and replaces, and a deployment does when it writes the configuration.
 REDEFINED = {
     "rolling_restart": {"environment"},
     "move_data": {"directories"},
     "scale": {"all"},
     "replace": {"all"},
-    "promote": {"all"},
-    "full_stop_upgrade": {"all"},
-    "rolling_upgrade": {"all"},  # in the role that it shares with full_stop_upgrade
 }
 WRITE_THE_CONFIGURATION = {"site", "start", "promote"}  # start: only the files that site has staged
 
@@ -32,7 +29,7 @@ def test_only_these_playbooks_redefine_a_service() -> None:
     found: dict[str, set[str]] = {}
     for path in PLAYBOOKS:
         for task in list_tasks(path.stem):
-            if task.module == "es_service" and "services_redefine" in task.vars:
+            if task.calls_service and "services_redefine" in task.vars:
                 found.setdefault(path.stem, set()).update(task.vars["services_redefine"])
     assert found == REDEFINED
 
@@ -41,8 +38,7 @@ def test_only_these_playbooks_deploy_the_configuration_and_the_services_together
     found = set()
     for path in PLAYBOOKS:
         for task in list_tasks(path.stem):
-            parts = str(task.vars.get("services_parts") or task.args.get("parts"))
-            if task.module == "es_machine" and "'files'" in parts and "'services'" in parts:
+            if task.matches("deploy_services.prepare") or task.matches("promote.redeploy"):
                 found.add(path.stem)
     assert found == WRITE_THE_CONFIGURATION
 

@@ -403,21 +403,31 @@ OPENED: dict[str, t.Callable[[Path], None]] = {
     **dict.fromkeys((".due", ".verified", ".sent", ".failed"), open_backup_notes),
 }
 TOGETHER = ("ballot.chk", "chaser.chk", "epoch.chk", "events.log", "chunk-000000.000000")
-FILES = sorted(path for path in STORED.rglob("*") if path.is_file() and path.name not in TOGETHER)
-FILES = [path for path in FILES if "2.3.0-recovery" not in path.parts]  # see test_stored_recovery.py
-FILES = [path for path in FILES if "2.5.0-recovery" not in path.parts]  # see test_stored_after_2_4.py
-FILES = [path for path in FILES if STORED / "2.4.0/backups" not in path.parents]  # see test_stored_backups.py
-FILES = [path for path in FILES if "2.6.0" not in path.parts]  # see test_stored_2_6.py and test_stored_repository.py
-FILES = [path for path in FILES if "heartbeat" not in path.parts]  # see test_stored_heartbeat.py
-FILES = [path for path in FILES if "downloaded-log" not in path.parts]  # see test_stored_downloaded_log.py
-FILES = [path for path in FILES if path.parent.name not in ("rolled-back", "restoring")]  # see test_stored_rollback.py
-FILES = [path for path in FILES if "old-index" not in path.parts]  # see test_stored_old_index.py
-FILES = [path for path in FILES if "migration-hold" not in path.parts]  # see test_stored_migration_hold.py
-FILES = [path for path in FILES if "migration-filter" not in path.parts]  # see test_stream_filter.py
-FILES = [path for path in FILES if "migrating" not in path.parts]  # see test_stored_migration.py
-FILES = [path for path in FILES if path.parent.name not in ("by-hand", "shared-imports")]  # see test_stored_2_10.py
-FILES = [path for path in FILES if "removed-while-held" not in path.parts]  # see test_stored_hold_copy.py
-FILES.remove(STORED / "2.5.0/restored/log-history")  # has its own test
+# Folders that have their own tests -> where those are.
+OWN_TESTS = {
+    "2.3.0-recovery": "test_stored_recovery.py",
+    "2.4.0/backups": "test_stored_backups.py",
+    "2.5.0/restored": "test_the_name_of_a_restore_has_its_position",
+    "2.5.0-recovery": "test_stored_after_2_4.py",
+    "2.6.0": "test_stored_2_6.py, test_stored_repository.py",
+    "2.7.0/heartbeat": "test_stored_heartbeat.py",
+    "2.8.0/heartbeat": "test_stored_heartbeat.py",
+    "2.7.0/downloaded-log": "test_stored_downloaded_log.py",
+    "2.8.0/rolled-back": "test_stored_rollback.py",
+    "2.8.0/restoring": "test_stored_rollback.py",
+    "2.10.0/by-hand": "test_stored_2_10.py",
+    "2.10.0/migrating": "test_stored_migration.py",
+    "2.10.0/old-index": "test_stored_old_index.py",
+    "2.10.0/shared-imports": "test_stored_2_10.py",
+    "2.11.0/migration-hold": "test_stored_migration_hold.py",
+    "2.12.0": "test_stored_2_12.py, test_stored_inventories.py, test_stored_hold_copy.py, test_stream_filter.py",
+    "3.0.0": "the test file of each format",
+}
+FILES = sorted(
+    path
+    for path in STORED.rglob("*")
+    if path.is_file() and path.name not in TOGETHER and not any(STORED / folder in path.parents for folder in OWN_TESTS)
+)
 
 
 @pytest.mark.parametrize("path", FILES, ids=lambda path: str(path.relative_to(STORED)))

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The hold of a migration outlasts playbook remove of 2.10.0, and its copy holds no node that was released."""
+"""The copy of a migration's hold that 2.12.0 stored holds a removed node, but none that was released."""
 
 from __future__ import annotations
 
+import shutil
 from pathlib import Path
 
 import pytest
@@ -12,11 +13,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.startin
 MIGRATION = holds.Migration("new", "orders", "orders26")
 
 
-def hold(folder: Path, operation: str = holds.MIGRATE) -> str:
+def hold(folder: Path) -> str:
     config = folder / "database.yaml"
     config.write_text("Db: /data\n")
     Path(f"{config}.data").write_text("/data\n")
-    holds.acquire(str(config), operation, "ann", arguments=MIGRATION.to_arguments())
+    holds.acquire(str(config), holds.MIGRATE, "ann", arguments=MIGRATION.to_arguments())
+    assert not holds.locate_copy(str(config)).exists()
+    shutil.copy(f"{config}.hold", f"{config}.hold-copy")
     return str(config)
 
 
@@ -42,10 +45,6 @@ def test_what_an_earlier_release_leaves(tmp_path: Path, deleted: list[str], is_h
 def test_a_release_leaves_no_copy(tmp_path: Path) -> None:
     holds.release(hold(tmp_path))
     assert not list(tmp_path.glob("*.hold*"))
-
-
-def test_other_holds_have_no_copy(tmp_path: Path) -> None:
-    assert not holds.locate_copy(hold(tmp_path, "restore")).exists()
 
 
 @pytest.mark.parametrize(("deleted", "is_held"), [([".hold"], True), ([".hold", ".data"], False)])

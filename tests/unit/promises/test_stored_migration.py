@@ -14,9 +14,9 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import record
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import NEW, OLD
-from tests.simulation import reader
-from tests.simulation.ledger import State
-from tests.simulation.migrations import BACK, SWITCH, Migration, read_records
+from tests.faults.simulation import reader
+from tests.faults.simulation.ledger import State
+from tests.faults.simulation.migrations import BACK, SWITCH, Migration, read_records
 
 ARCHIVE = Path(__file__).with_name("stored") / "2.10.0/migrating/files.tar.xz"
 # The clusters that run after a reboot, and those whose projections are stopped.

@@ -15,8 +15,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.restor
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import rclone, settings, storage
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
 from tests.doubles.backup_repository import PASSPHRASE, needs_rclone
-from tests.lab_site import ROOT
 from tests.plays.as_printed import read_blocks
+from tests.support.lab_site import ROOT
 
 NAME = "20261201T023000Z-es2-database"
 pytestmark = needs_rclone
@@ -53,7 +53,7 @@ def test_the_script_of_the_manual_recovers_the_database_past_a_torn_copy(stored:
     whole = max((stored / "orders/objects").iterdir(), key=lambda path: path.stat().st_size)
     whole.with_name(f"{whole.name[:64]}.0.bin").write_bytes(whole.read_bytes()[:100])
     (stored / "passphrase.txt").write_text(f"{PASSPHRASE}\n")
-    guide = (ROOT / "docs/docsite/rst/repository_reference.rst").read_text()
+    guide = (ROOT / "docs/docsite/rst/storage.rst").read_text()
     configure, recover = read_blocks(guide.partition("with rclone and a shell\n---")[2], "bash")[:2]
     script = f"{configure.replace('store:backups', str(stored))}\n{recover}\nsha256sum --check sha256sums.txt"
     environment = {**os.environ, "RCLONE_CONFIG": os.devnull}

@@ -12,9 +12,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.mutation import __main__ as program
-from tests.mutation import targets
-from tests.mutation.mutants import list_mutants
+from tests.faults.mutation import __main__ as program
+from tests.faults.mutation import targets
+from tests.faults.mutation.mutants import list_mutants
 
 GUARD = """
 class Guard:
@@ -79,8 +79,8 @@ def test_that_always_fails():
 """
 RUN = """
 import pathlib, pytest
-from tests.mutation.mutants import list_mutants
-from tests.mutation.session import MutationRun, State
+from tests.faults.mutation.mutants import list_mutants
+from tests.faults.mutation.session import MutationRun, State
 
 import gc, toy.guard
 gc.freeze()  # as the import of an action plugin does

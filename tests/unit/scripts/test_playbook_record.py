@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 
-from scripts import playbook_record, release_tests
-from scripts.playbook_record import ROOT
-from scripts.release_tests import Job, Progress
+from scripts.release import playbook_record, release_tests
+from scripts.release.playbook_record import ROOT
+from scripts.release.release_tests import Job, Progress
 from tests.doubles.callback_plugins.played import record_playbooks
 from tests.integration.hosts import existing_cluster, own_project
 
@@ -27,9 +27,11 @@ def test_each_playbook_has_a_test() -> None:
     for job, entry in playbook_record.read_entries(playbook_record.RECORD).items():
         if job != REFUSALS:
             tested.update(entry["playbooks"])
-    for pattern in ("tests/plays/**/*.py", "tests/integration/**/*.py", "molecule/**/*.yml"):
+    for pattern in ("tests/plays/*.py", "tests/plays/windows/*.py", "tests/integration/**/*.py", "molecule/**/*.yml"):
         for path in set(ROOT.glob(pattern)) - {ROOT / REFUSALS}:
             tested.update(CALL.findall(path.read_text(encoding="utf-8")))
+    for name in tested & set(playbook_record.list_playbooks()):
+        tested.update(re.findall(r"import_playbook: (\w+)", (ROOT / f"playbooks/{name}.yml").read_text("utf-8")))
     assert set(playbook_record.list_playbooks()) - tested == set(), "add a test to tests/plays that runs each"
 
 
@@ -37,8 +39,8 @@ def test_a_command_is_recorded_with_the_playbooks_that_it_imports(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("PLAYED_PLAYBOOKS", str(tmp_path / "played"))
-    record_playbooks("ansible-playbook eventstore.cluster.clone -i hosts.yml")
-    assert set((tmp_path / "played").read_text().split()) == {"check_group", "clone", "restore"}
+    record_playbooks("ansible-playbook eventstore.cluster.patch -i hosts.yml")
+    assert set((tmp_path / "played").read_text().split()) == {"check_group", "patch", "take_turns"}
 
 
 def test_the_helpers_that_give_ansible_a_clean_environment_record_their_playbooks(

@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from scripts import release_tests
-from scripts.release_tests import EXPLORATION, PART_S, ROOT, WHOLE_FILES, Job, Progress
+from scripts.release import release_tests
+from scripts.release.release_tests import EXPLORATION, PART_S, ROOT, WHOLE_FILES, Job, Progress
 from scripts.test import CHECKS, CI_SCENARIOS, FILLER, QUICK, REST
 
 
@@ -60,7 +60,7 @@ def test_the_slow_tests_of_a_file_are_one_job() -> None:
         "tests/a.py::test_2",
         f"{drills}::test[1]",
         f"{drills}::test[2]",
-        "tests/soak/b.py::t",
+        "tests/faults/soak/b.py::t",
     ]
     names = [job.name for job in release_tests.list_jobs(tests) if "slow" in job.command]
     assert names == ["tests/a.py", f"{drills}::test[1]", f"{drills}::test[2]"]

@@ -9,9 +9,9 @@ from subprocess import CompletedProcess
 
 import pytest
 
-from tests.advice import Command
-from tests.soak.following import get_out
-from tests.soak.invariants import Broken
+from tests.faults.soak.following import get_out
+from tests.faults.soak.invariants import Broken
+from tests.support.advice import Command
 
 
 class Talking:

@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.soak import invariants, logs
-from tests.soak.directories import find_advised_paths
-from tests.soak.invariants import Ack, Backup, Finding
+from tests.faults.soak import invariants, logs
+from tests.faults.soak.directories import find_advised_paths
+from tests.faults.soak.invariants import Ack, Backup, Finding
 
 OLD = Backup("node1", "old", "orders", 100, frozenset("ab"))
 NEW = Backup("node1", "new", "orders", 200, frozenset("abc"))
@@ -69,7 +69,7 @@ def test_a_summary_names_the_machines_that_are_done(output: str, broken: bool) -
 @pytest.mark.parametrize(("remaining", "broken"), [("5", False), ("45", True), ("", True)])
 def test_the_last_steps_of_scale_name_the_hosts_that_are_not_done(remaining: str, broken: bool) -> None:
     output = "".join(
-        "\n".join(["TASK [Choose the next step]", *(f"start node{n}/db" for n in hosts), "TASK [Show the next steps]"])
+        "\n".join(["TASK [Choose the next step]", *(f"start node{n}/db" for n in hosts), "TASK [Start a node]"])
         for hosts in ("45", remaining)
     )
     assert bool(rules(invariants.check_remaining_steps(output, {"node4": True, "node5": False}, "node1"))) == broken

@@ -5,10 +5,10 @@ from __future__ import annotations
 
 import pytest
 
-from tests.soak import losses, nights, sequence, steps
-from tests.soak.runs import Task
-from tests.soak.shrinking import shrink
-from tests.soak.steps import Step
+from tests.faults.soak import losses, nights, sequence, steps
+from tests.faults.soak.runs import Task
+from tests.faults.soak.shrinking import shrink
+from tests.faults.soak.steps import Step
 
 
 def test_a_seed_gives_one_sequence() -> None:

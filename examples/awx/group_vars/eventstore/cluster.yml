@@ -7,7 +7,6 @@ ansible_pipelining: true
 eventstore_cluster_name: orders
 eventstore_version: 24.10.14
 eventstore_archive: package # from the package repositories of the hosts; a URL needs eventstore_archive_checksum too
-eventstore_discovery: seeds
 eventstore_certificates: certificates
 eventstore_admin_password: "{{ vault_admin_password }}"
 eventstore_users:

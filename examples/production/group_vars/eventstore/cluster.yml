@@ -2,7 +2,6 @@
 ---
 eventstore_cluster_name: orders
 eventstore_version: 26.0.4 # a release with long-term support
-eventstore_discovery: seeds
 eventstore_archive: "{{ inventory_dir }}/files/kurrentdb_{{ eventstore_version }}_amd64.deb"
 eventstore_archive_checksum: sha256:0000000000000000000000000000000000000000000000000000000000000000 # replace with the output of sha256sum FILE
 eventstore_certificates: "{{ inventory_dir }}/certificates"

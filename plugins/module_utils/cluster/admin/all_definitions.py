@@ -7,8 +7,8 @@ from __future__ import annotations
 import typing as t
 
 from ...common.errors import ConfigError
-from . import definitions, users
-from .client import PLAIN, Admin, fetch_versions
+from . import definitions, streams, users
+from .client import Admin, fetch_versions
 
 if t.TYPE_CHECKING:
     import ssl
@@ -26,9 +26,8 @@ def apply_users_and_definitions(
     check: bool,
     cluster: t.Mapping[str, t.Any] | None = None,
 ) -> dict[str, t.Any]:
-    """Change what differs; the result of es_definitions. ``nodes``: those that answer, the leader first."""
+    """Change what differs, and return the result of the task. ``nodes``: those that answer, the leader first."""
     admin = Admin.of(nodes, tls, login.name, login.password or "")
-    warnings = [PLAIN] if admin.user and not tls else []
     versions = fetch_versions(nodes, tls) if wanted_users else []
     accounts = users.Users(nodes, tls, login.name, login.password or "", versions, cluster)
     version, of_users = admin.version, {}
@@ -46,14 +45,16 @@ def apply_users_and_definitions(
             of_users = accounts.bring(wanted_users, check=False)
             admin = accounts.admin  # with the new password
         definitions.carry_out(definitions.Leader(nodes[0], admin, version), steps)
-    warnings += accounts.warn_of_old_logins(of_users.get("restart_required", ()), wanted_users)
+        if wanted_users and any(isinstance(step.definition, streams.DefaultAcl) for step in steps):
+            regrouped = accounts.bring(wanted_users, check=False)  # the group clients ends with its ACL
+            of_users["changes"] += regrouped["changes"]
     done = definitions.build_result(wanted, steps)
     changes = [*(f"user {line}" for line in of_users.get("changes", ())), *done["changes"]]
     return {
         "changed": bool(changes),
         "changes": changes,
         "diff": [of_users["diff"], *done["diff"]] if of_users.get("changed") else done["diff"],
-        "warnings": warnings + done["warnings"],
+        "warnings": done["warnings"],
     }
 
 

@@ -27,10 +27,6 @@ if t.TYPE_CHECKING:
 TIMEOUT_S = 5.0
 CHANGE_S = 30.0  # a projection writes a checkpoint before it stops
 EVENTS = {"Content-Type": "application/vnd.eventstore.events+json"}
-PLAIN = (
-    "User passwords go over plain HTTP, because nodes up to 5.x have no TLS for it: run this only where no one else "
-    "can read the network between the controller and the nodes"
-)
 AGAIN = "Run it again"
 _IF_AGAIN = Remedy("If it persists", Playbook("status"))
 

@@ -18,7 +18,7 @@ if t.TYPE_CHECKING:
     import ssl
 
 SWEEP_S = 2.0
-# docs/docsite/rst/testing.rst has the measurements.
+# docs/docsite/rst/limits.rst has the measurements.
 RESIGN_COST = "writes pause for one election: a few seconds, or longer on overloaded hosts. Clients must retry"
 RESTART_COST = "writes pause for one election: several seconds. Clients must retry"
 

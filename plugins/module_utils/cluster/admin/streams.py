@@ -14,13 +14,17 @@ import uuid
 from ...common import server_traits
 from ...common.errors import FormatError
 from ...common.untrusted_input import parse_json
-from .client import Change
+from .client import Admin, Change
 from .definitions import ABSENT, PRESENT, Definition, Leader, State, to_camel_case
 from .names import quote_name
+
+if t.TYPE_CHECKING:
+    from ..gossip.view import Target
 
 SETTINGS_STREAM = "/streams/$settings"
 POLICY_STREAM = "/streams/$authorization-policy-settings"
 EVERYONE, ADMINS = "$all", "$admins"
+CLIENTS = "clients"  # the group that has the user streams of a new cluster before 23.6
 RIGHTS = {"read": "$r", "write": "$w", "delete": "$d", "read_metadata": "$mr", "write_metadata": "$mw"}
 # The option, the server's name for it, and who has all permissions in a new database.
 STREAMS = {"user_streams": ("$userStreamAcl", EVERYONE), "system_streams": ("$systemStreamAcl", ADMINS)}
@@ -88,13 +92,13 @@ class DefaultAcl(Definition):
             if who is not None
         }
 
+    @property
+    def is_builtin(self) -> bool:
+        """Whether it asks only for what a new database has."""
+        return not self.changes(_read_acl({}))
+
     def look(self, leader: Leader) -> State | None:
-        last = _read_last_event(leader, SETTINGS_STREAM)
-        found: State = {}
-        for streams, (acl, owner) in STREAMS.items():
-            rights = last[acl] if isinstance(last.get(acl), dict) else {}
-            found |= {f"{streams}.{right}": _list_names(rights.get(key), owner) for right, key in RIGHTS.items()}
-        return found
+        return _read_acl(_read_last_event(leader, SETTINGS_STREAM))
 
     def check(self, leader: Leader, found: State | None) -> None:
         if not leader.has_users:
@@ -131,6 +135,25 @@ class DefaultAcl(Definition):
         event = {"eventId": str(uuid.uuid4()), "eventType": "update-default-acl", "data": data}
         changed = [name for name in self.given if not found or wanted[name] != found[name]]
         return [Change("POST", SETTINGS_STREAM, [event], ", ".join(changed))]
+
+
+def is_acl_written(leader: Leader) -> bool:
+    """Tell whether the leader shows a default ACL that someone has written."""
+    return bool(_read_last_event(leader, SETTINGS_STREAM))
+
+
+def has_dropped_clients(admin: Admin, target: Target) -> bool:
+    """Tell whether the node shows a default ACL without the group ``clients``; False if it shows none."""
+    last = _read_last_event(Leader(target, admin, ""), SETTINGS_STREAM)
+    return bool(last) and not any(CLIENTS in names for names in _read_acl(last).values())
+
+
+def _read_acl(settings: t.Mapping[str, t.Any]) -> State:
+    found: State = {}
+    for streams, (acl, owner) in STREAMS.items():
+        rights = settings[acl] if isinstance(settings.get(acl), dict) else {}
+        found |= {f"{streams}.{right}": _list_names(rights.get(key), owner) for right, key in RIGHTS.items()}
+    return found
 
 
 def _read_last_event(leader: Leader, stream: str) -> dict[str, t.Any]:

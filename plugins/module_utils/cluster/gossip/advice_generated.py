@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The problem codes of a cluster, by severity. Written by scripts/problem_codes.py, from problem_codes.yml."""
+"""The problem codes of a cluster, by severity. Written by scripts/generate/problem_codes.py, from problem_codes.yml."""
 
 from __future__ import annotations
 
@@ -19,16 +19,20 @@ ADVICE = frozenset(
         "known-defect",
         "licence-ends-soon",
         "licence-invalid",
+        "missing-variables",
         "not-looked-at",
         "old-member",
+        "open-projections",
         "options-unknown",
         "projections-enabled",
         "projections-misreported",
         "projections-stopped",
         "projections-unknown",
         "replica-lagging",
+        "replication-port-open",
         "role-differs",
         "scale-unfinished",
+        "secrets-missing",
         "subscription-no-consumer",
         "subscription-not-acknowledged",
         "subscription-not-delivering",
@@ -75,7 +79,6 @@ UNHEALTHY = frozenset(
         "no-answer",
         "no-master",
         "no-quorum",
-        "no-version",
         "node-forgotten",
         "not-asked",
         "not-deployed",

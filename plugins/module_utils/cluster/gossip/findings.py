@@ -37,6 +37,8 @@ Findings = t.Iterator[Finding]
 # After a thaw real nodes answer wholly within 1 to 4 s, and after a rejoin two were leader for 1.6 s.
 CONFIRM_AFTER_S = 4.0
 ASK_AGAIN = "Check again before you stop or change anything"
+# A process that waits for its disk cannot be killed, and rejoins by itself when the disk answers (measured on 24.10).
+HUNG_DISK = "If that disk hangs, repair it or reboot the host; a restart of the node does not help"
 
 
 class Doubts:

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ...common.endpoint import Endpoint, is_any
 from ...common.http.certificate import read
 from ...common.sentences import group_by_statement
 from . import rules_membership, rules_quorum, rules_reachability
@@ -19,8 +20,8 @@ from .view import ClusterView, ServerView, View
 UNREACHABLE = "Unreachable"
 _BEHIND = ("leader-stuck", "lagging", "replica-lagging")
 
-# In the order of importance. Each code that a rule reports has an entry in scripts/problem_codes.yml, whose severity
-# decides whether it leaves the cluster healthy.
+# In the order of importance. Each code that a rule reports has an entry in scripts/generate/problem_codes.yml, whose
+# severity decides whether it leaves the cluster healthy.
 RULES: tuple[t.Callable[[ClusterView], Findings], ...] = (
     rules_quorum.check_has_quorum,
     rules_quorum.check_voter_count,
@@ -73,6 +74,8 @@ def report(
     has_quorum = _takes_writes(cluster, replication)
     nodes = [_describe_member(cluster, node, meter, in_sync=node in in_sync) for node in cluster.nodes]
     problems = (doubts or Doubts()).settle(list(_apply_rules(cluster, replication)), now)
+    master = _describe_node(cluster.master) if cluster.master else None
+    leader = master["host"] if master else ""
     return {
         "cluster_size": cluster.cluster_size,
         "quorum_size": cluster.quorum_size,
@@ -81,7 +84,9 @@ def report(
         "can_lose": max(0, len(in_sync) - cluster.quorum_size) if has_quorum else 0,
         "agreed": cluster.agreed,
         "healthy": has_quorum and cluster.agreed and is_healthy_with(problem.code for problem in problems),
-        "master": _describe_node(cluster.master) if cluster.master else None,
+        "leader": leader,
+        "followers": _list_followers(nodes, leader),
+        "master": master,
         "members": nodes,
         "managers": [_describe_server(node) for node in cluster.managers],
         "standby": summarise_replicas(nodes, replicas),
@@ -91,6 +96,39 @@ def report(
         "views": [_describe_view(cluster, view) for view in cluster.views],
         "problems": [problem.facts() for problem in problems],
     }
+
+
+def _list_followers(nodes: t.Iterable[MemberFacts], leader: str) -> list[str]:
+    """List the other hosts with a node in sync; none if the leader's host is unknown, as it may be one of them."""
+    hosts = dict.fromkeys(node["host"] for node in nodes if node["in_sync"])
+    return [host for host in hosts if leader and host not in ("", leader)]
+
+
+def name_hosts(facts: ClusterFacts, hosts: t.Mapping[str, str]) -> None:
+    """Give the servers in the facts their hosts in the inventory. ``hosts`` maps the name of a server to its host."""
+    described: list[MasterFacts | ViewFacts | None] = [
+        facts["master"],
+        *facts["members"],
+        *facts["managers"],
+        *facts["views"],
+    ]
+    for server in filter(None, described):
+        server["host"] = hosts.get(server["name"], server["host"])
+    facts["leader"] = facts["master"]["host"] if facts["master"] else ""
+    facts["followers"] = _list_followers(facts["members"], facts["leader"])
+
+
+def use_client_addresses(facts: ClusterFacts, cluster: ClusterView) -> None:
+    """Replace the internal address at which a server up to 5.x was asked with its address for clients."""
+    if cluster.is_modern:
+        return
+    external = {}
+    for member in filter(None, (server.member for server in cluster.servers)):
+        host, port = member.external_http
+        external[str(member.key)] = str(Endpoint(member.key.host if is_any(host) else host, port))
+    described: list[MasterFacts | None] = [facts["master"], *facts["members"], *facts["managers"]]
+    for server in filter(None, described):
+        server["address"] = external.get(server["address"], server["address"])
 
 
 def _takes_writes(cluster: ClusterView, replication: Replication) -> bool:

@@ -240,8 +240,9 @@ def check_unexpected_member(cluster: ClusterView) -> Findings:
             yield Problem(
                 "unexpected-member",
                 f"{node.label} is a member ({describe_liveness(node)}), but no given endpoint has this address",
-                "Add it to endpoints if it belongs to the cluster. If not, two clusters share a seed or a DNS "
-                f"name: fix GossipSeed or ClusterDns on {node.key.host}",
+                "If its host was replaced, switch that off. Add it to endpoints if it belongs to the cluster. "
+                "Otherwise, two clusters share a seed or a DNS name: "
+                f"fix GossipSeed or ClusterDns on {node.key.host}",
             )
         else:
             yield Problem(

@@ -10,8 +10,8 @@ from __future__ import annotations
 
 import itertools
 import typing as t
-from datetime import datetime, timezone
 
+from ...common import times
 from . import members
 
 if t.TYPE_CHECKING:
@@ -93,7 +93,7 @@ class Watch:
     def add(self, cluster: ClusterView, now: float) -> None:
         """Take one more sweep; ``now`` is its time on the monotonic clock."""
         if not self._sweeps:
-            self._began = datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
+            self._began = times.format_iso()
             self._first = now
         for node in cluster.nodes:
             self._add_exits(node)
@@ -225,8 +225,8 @@ def describe_watched(watched: Watched) -> list[str]:
             f"{' and '.join(watched['two_masters'])} were leader at the same time for {watched['two_masters_s']:.1f} "
             "s: acknowledged writes of this time may be lost"
         )
-    if watched["no_quorum_s"]:
-        events.append(f"no quorum for {watched['no_quorum_s']:.1f} s")
+    if watched["no_quorum_s"]:  # it may have begun between two sweeps, and none is made while a service starts
+        events.append(f"no quorum for over {watched['no_quorum_s']:.1f} s")
     events += [f"{name} exited unexpectedly{times}; see its log" for name, times in _count_names(watched["ended"])]
     events += [f"{name} restarted{times}" for name, times in _count_names(watched["restarted"])]
     return events

@@ -31,7 +31,7 @@ class ServerFacts(MasterFacts):
 
 
 class MemberFacts(ServerFacts):
-    """A database node; a value is None if no node reports it. es_health fills in ``free_bytes`` of the data disk."""
+    """A database node; a value is None if no node reports it. A playbook adds ``free_bytes`` of the data disk."""
 
     state: str
     in_sync: bool
@@ -79,7 +79,7 @@ class StandbyFacts(t.TypedDict):
 
 
 class HealthFacts(t.TypedDict, total=False):
-    """The keys that es_health and es_report add."""
+    """The keys that steps/health.py and steps/status.py add."""
 
     needs_user: bool  # checks were skipped because there was no user
     unchecked: list[str]  # what else was skipped, and why
@@ -97,6 +97,8 @@ class ClusterFacts(HealthFacts):
     can_lose: int
     agreed: bool
     healthy: bool
+    leader: str  # a host of the inventory; empty if there is no leader, or its host is unknown
+    followers: list[str]  # the other hosts that have a node in sync
     master: MasterFacts | None
     members: list[MemberFacts]
     managers: list[ServerFacts]
@@ -114,6 +116,11 @@ class GossipFacts(ClusterFacts):
     watched: Watched
 
 
+def find_gossip(holder: t.Mapping[str, t.Any]) -> GossipFacts | None:
+    """Return the fact ``es_gossip`` from the result of a task or the variables of a host; None if it has none."""
+    return holder.get("ansible_facts", {}).get("es_gossip") or None
+
+
 def get_gossip(holder: t.Mapping[str, t.Any]) -> GossipFacts:
-    """Return the fact ``es_gossip`` from the result of a task or the variables of a host; empty if it has none."""
-    return t.cast("GossipFacts", holder.get("ansible_facts", {}).get("es_gossip") or {})
+    """Do as ``find_gossip``, but return an empty dictionary in place of None."""
+    return t.cast("GossipFacts", find_gossip(holder) or {})

@@ -14,9 +14,10 @@ import contextlib
 import ipaddress
 import re
 import typing as t
-from datetime import datetime, timezone
+from datetime import datetime
 
 from ..errors import FormatError
+from ..times import format_iso
 from ..untrusted_input import make_printable
 from . import tls
 
@@ -102,15 +103,15 @@ class Certificate(t.NamedTuple):
         return {
             "subject": self.subject,
             "names": list(self.names),
-            "not_before": _format_time(self.begins),
-            "not_after": _format_time(self.ends),
+            "not_before": format_iso(self.begins),
+            "not_after": format_iso(self.ends),
             "thumbprint": self.thumbprint,
             "usages": list(self.usages),
         }
 
     def __str__(self) -> str:
         names = f", for {', '.join(self.names[:10])}" if self.names else ", without alternative names"
-        times = f"from {_format_time(self.begins)} to {_format_time(self.ends)}"
+        times = f"from {format_iso(self.begins)} to {format_iso(self.ends)}"
         return f"certificate {self.subject or 'without a subject'}{names}, {times}"
 
 
@@ -270,7 +271,3 @@ def _read_names(extensions: t.Mapping[bytes, bytes]) -> t.Iterator[str]:
             yield make_printable(name.content.decode("ascii", "replace"), MAX_TEXT)
         elif name.tag == _IP_ADDRESS and len(name.content) in (4, 16):
             yield str(ipaddress.ip_address(name.content))
-
-
-def _format_time(seconds: int) -> str:
-    return datetime.fromtimestamp(seconds, timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")

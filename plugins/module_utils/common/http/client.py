@@ -69,6 +69,9 @@ class Detour(t.Protocol):
     def sweep(self, sweeper: t.Any, requests: t.Any, timeout_s: float) -> list[t.Any]:
         """Make one sweep, with the results of ``Sweeper.sweep_from_here``."""
 
+    def lookup(self, endpoint: Endpoint, timeout_s: float) -> list[str]:
+        """Return the IP addresses that another machine has for the name of an endpoint; none if that fails."""
+
 
 # Set while a task runs on the controller, which may reach the machines by ssh alone.
 detour: t.Callable[[], Detour] | None = None

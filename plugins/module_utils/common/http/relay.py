@@ -108,6 +108,12 @@ def _send(asked: Message) -> Message:
     return {"answer": pack_record(answer)}
 
 
+def _lookup(asked: Message) -> list[str]:
+    with contextlib.suppress(OSError):
+        return names.lookup(asked["name"], asked["timeout_s"])
+    return []
+
+
 def _list_addresses(asked: Message) -> Message:
     """List the IPv4 addresses of this machine, and those that its resolver has for some names."""
     found = names.resolve_hosts(asked["names"], asked["timeout_s"])
@@ -157,6 +163,7 @@ _WORK: dict[str, t.Callable[[Message], object]] = {
     "knock": _knock,
     "sweep": _sweep,
     "send": _send,
+    "lookup": _lookup,
     "addresses": _list_addresses,
     "progress": lambda asked: read_progress(asked["name"], asked["timeout_s"]),
 }

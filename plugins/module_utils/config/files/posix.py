@@ -124,7 +124,7 @@ def _replace(module: AnsibleModule, file: Desired) -> dict[str, t.Any]:
         # A new file with a secret is never readable by others, not even for a moment.
         usual = os.umask(0o027) if file.has_secret else None
         try:
-            backup_file = write_text(module, file.path, file.text, backup=module.params["backup"] or file.needs_backup)
+            backup_file = write_text(module, file.path, file.text, backup=module.params["backup"])
         finally:
             if usual is not None:
                 os.umask(usual)

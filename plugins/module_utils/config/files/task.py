@@ -7,6 +7,7 @@ from __future__ import annotations
 import functools
 import typing as t
 
+from ...common import server_traits
 from ..options import KINDS
 from . import posix, wanted
 
@@ -25,7 +26,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
         },
     },
     "version": {"type": "str"},
-    "exclusive": {"type": "bool"},  # without a default, so that a task that omits it can be warned
+    "exclusive": {"type": "bool"},  # without a default, because a task that omits it may remove no option
     "unknown_options": {"type": "str", "choices": ["error", "warn", "allow"], "default": "error"},
     "header": {"type": "str", "default": ""},
     "environment": {"type": "dict", "default": {}},
@@ -50,6 +51,7 @@ def run(module: t.Any, place: t.Any = posix) -> dict[str, t.Any]:
     params = module.params
     if params["state"] == "absent":
         return dict(place.remove(module, params["path"]))
+    server_traits.require_released(params["version"])
     files = wanted.desire_all(params, functools.partial(place.current, module))
     for file in files:
         for warning in file.warnings:

@@ -56,7 +56,7 @@ class Reader:
                 following = at + len(block)
                 ahead = thread.submit(self._read_block, descriptor, following) if following < end else None
                 yield block[max(0, start - at) : end - at]
-                self._limit_rate(len(block))
+                self.limit_rate(len(block))
                 at, block = following, ahead.result() if ahead else block[:0]
 
     def _read_block(self, descriptor: int, at: int) -> memoryview:
@@ -71,7 +71,7 @@ class Reader:
             fcntl.fcntl(descriptor, fcntl.F_SETFL, 0)  # the file system accepts the flag, but not this read
             return buffer[: os.preadv(descriptor, [buffer], at)]
 
-    def _limit_rate(self, length: int) -> None:
+    def limit_rate(self, length: int) -> None:
         """Report the progress of one block, and sleep as long as the rate limit requires."""
         meter.advance(length)
         if self._rate:

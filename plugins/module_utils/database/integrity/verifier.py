@@ -18,6 +18,7 @@ from .. import checkpoints, chunk_files, data_directory
 from ..chunk_files import UNKNOWN, Chunk
 from ..data_directory import DataDirectory
 from ..findings import Finding
+from ..log.messages import format_count
 from . import background, last_verification, scanner
 from .structure import IndexFile, Survey, survey
 
@@ -192,7 +193,7 @@ def _list_unverified_parts(found: Survey) -> t.Iterator[str]:
     """Yield a remark for each part of a log that cannot be verified: archived, encrypted or about to be truncated."""
     files = [*found.chunks, *filter(None, [found.active])]
     if archived := (files[-1].last + 1 - sum(file.last + 1 - file.first for file in files) if files else 0):
-        yield f"not verified: {_format_count(archived, 'chunk')} that only the archive is expected to have"
+        yield f"not verified: {format_count(archived, 'chunk')} that only the archive is expected to have"
     if encrypted := sum(file.is_encrypted for file in files):
         yield f"not verified: the records of encrypted chunks ({encrypted} of {len(files)}), apart from the checksums"
     truncate = DataDirectory(found.db).read_checkpoints().positions.get(checkpoints.TRUNCATE, 0)
@@ -204,11 +205,6 @@ def summarize(found: Survey, faults: t.Sized) -> str:
     """Return the verdict and the amount of data in one line."""
     files: list[Chunk | IndexFile] = [*found.chunks, *found.index_files]
     size = format_byte_size(sum(file.size for file in files if file.digest != UNKNOWN))
-    verdict = _format_count(len(faults), "corrupt file") if len(faults) else "no corruption found"
-    chunks = _format_count(len(found.chunks) + bool(found.active), "chunk")
-    return f"{verdict} ({chunks}, {_format_count(len(found.index_files), 'index file')}, {size} checksummed)"
-
-
-def _format_count(number: int, noun: str) -> str:
-    """Format a number with its noun, as in "1 chunk" and "2 chunks"."""
-    return f"{number} {noun}{'' if number == 1 else 's'}"
+    verdict = format_count(len(faults), "corrupt file") if len(faults) else "no corruption found"
+    chunks = format_count(len(found.chunks) + bool(found.active), "chunk")
+    return f"{verdict} ({chunks}, {format_count(len(found.index_files), 'index file')}, {size} checksummed)"

@@ -56,7 +56,12 @@ class TableFacts(t.TypedDict):
 
 
 class Summary(t.TypedDict):
-    """What the module es_inspect returns and documents."""
+    """What a span of the log holds. Sizes are bytes in the log, and times are in UTC.
+
+    ``generated``: the events of projections and the server. ``stream_count``: an estimate above 100,000 streams.
+    ``categories``: by the part of a stream's name before the first dash. ``scavenged_until``: the end of the last
+    scavenged chunk in the span, or 0. ``scavenge_point``: the last one, if it follows a listed deletion.
+    """
 
     start: int
     end: int

@@ -14,6 +14,7 @@ from ...common.errors import FormatError, Playbook, Problem, Remedy
 from ...common.untrusted_input import parse_json
 from ...common.versions import drop_suffix, is_newer, is_release, parse_release
 from ...common.wait import wait_until
+from ...config.state_types import NodeState, UnmanagedState
 from ...database import data_directory, history_marker, unmanaged
 from ...database.integrity import last_verification
 from ...database.log.reader import Log
@@ -53,12 +54,8 @@ class Node(t.TypedDict):
     drill: InspectedMachine | None
 
 
-def inspect(node: Node, *, registers: bool) -> dict[str, t.Any]:
-    """Return the state of the node. ``registers``: keep the notes out of its directory from now on.
-
-    ``problems``: the host belongs to another inventory. ``mismatches``: the node does not run with these directories.
-    ``versions``: its version is too old. ``outdated``: the jobs have another directory than the inventory.
-    """
+def inspect(node: Node, *, registers: bool) -> UnmanagedState:
+    """Return the state of the node. ``registers``: keep the notes out of its directory from now on."""
     db, peers = node["data"], ClusterClient(node["cluster"])
     problems = list(_check_host(node))
 
@@ -70,11 +67,12 @@ def inspect(node: Node, *, registers: bool) -> dict[str, t.Any]:
     found = None if problems else data_directory.find(db, salvage=True)
     if found and registers:
         unmanaged.register(db)
-    seen: dict[str, t.Any] = {"name": node["name"], "running": bool(answer.own), "has_data": bool(found)}
+    seen: NodeState = {"name": node["name"], "running": bool(answer.own), "has_data": bool(found)}
     if not (answer.own or problems):
         seen["is_down"] = unmanaged.find_writer(db) is None
     if found:
-        seen |= {"log_end": found.log_end, "epoch": found.epoch, **last_verification.describe(Path(db))}
+        seen["log_end"], seen["epoch"] = found.log_end, found.epoch
+        seen.update(last_verification.describe(Path(db)))
         # A new database has no identity yet. It will be the ID of its only epoch.
         seen["database"] = found.identity or (answer.own.epoch_id if answer.own and not mismatch else "")
     versions, warnings = _compare_versions(node["version"], answer.es_version)
@@ -117,7 +115,9 @@ def _check_host(node: Node) -> t.Iterator[Problem]:
 
 def _check_directory_of_jobs(node: Node) -> t.Iterator[Problem]:
     """Yield a problem if the inventory has followed the node to another volume, and the jobs have not."""
-    with contextlib.suppress(OSError, FormatError, LookupError, TypeError):  # es_timers reports such a file
+    with contextlib.suppress(
+        OSError, FormatError, LookupError, TypeError
+    ):  # the inspection of the timers reports such a file
         used = parse_json(Path(node["config_dir"], "jobs.json").read_bytes())["nodes"][0]["data"]
         if os.path.realpath(used) != os.path.realpath(node["data"]):
             text = f"the jobs still use {used}, so they do not back up {node['data']}"

@@ -16,7 +16,7 @@ import typing as t
 
 from ...common import server_traits
 from ...common.paths import normalize_path
-from ...config import addresses
+from ...config import addresses, stream_filter
 from ...config.options import Value, option_set
 from ...config.plan_types import MachinePlan, Plan, RunningServer, ServicePlan
 from ...config.seeds import is_same_value
@@ -153,12 +153,16 @@ def _check_inventory(hosts: t.Mapping[str, Values], machines: Found) -> list[str
 
 def _list_unknown_variables(hosts: t.Mapping[str, Values], machines: Found) -> t.Iterator[str]:
     """Yield a line for each variable that cannot be read from running servers."""
-    if any(any(map(packaged.is_others, servers)) for servers in machines.values()):
+    is_others = any(any(map(packaged.is_others, servers)) for servers in machines.values())
+    is_windows = any(any(map(on_windows.is_windows, servers)) for servers in machines.values())
+    if not is_windows and all(map(_has_tls, hosts.values())):
+        yield "eventstore_archive and its checksum: without them an upgrade needs the vendor's repository on the hosts"
+    elif is_others:
         yield "eventstore_archive and its checksum: take_over does not need them, but the next upgrade does"
     else:
         yield "eventstore_archive and its checksum: without them site installs no software, and an upgrade needs them"
-        if any("eventstore_tls" not in values and _has_tls(values) for values in hosts.values()):
-            yield "eventstore_certificates: where this computer has the CA and the hosts' certificates"
+    if not is_others and any("eventstore_tls" not in values and _has_tls(values) for values in hosts.values()):
+        yield "eventstore_certificates: where this computer has the CA and the hosts' certificates"
     if any(map(on_windows.needs_wrapper, machines.values())):
         yield "eventstore_windows_wrapper and its checksum: where this computer has nssm.exe, which runs the nodes"
     processes = [values for values in hosts.values() if values.get("eventstore_service_provider") == "process"]
@@ -258,6 +262,7 @@ def _compare_with_plan(server: RunningServer, machine: MachinePlan, variable: st
     if on_windows.is_watched(server):  # its files and programs stay where they are, and defaults were compared too
         return
     added = [name for name in wanted if name not in options and name not in server["secrets"]]
+    added = [name for name in added if not stream_filter.is_turned_off_by_default(name, None, wanted[name])]
     if packaged.is_others(server):  # the plan writes defaults out
         version = packaged.get_server_version(server)
         added = [name for name in added if not packaged.is_default(name, wanted[name], version)]
@@ -297,6 +302,7 @@ def _read_variables(servers: t.Sequence[RunningServer]) -> Values:
     if values["ext_ip"] == values["int_ip"]:
         del values["ext_ip"]
     defaults = {**_DEFAULTS, **_compute_defaults(str(values["version"]))}
+    defaults["discovery"] = "dns" if "cluster_dns" in values else "seeds"
     changed = (name for name, value in values.items() if value != defaults[name] or name == "version")
     return {f"eventstore_{name}": values[name] for name in changed}
 

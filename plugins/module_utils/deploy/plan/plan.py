@@ -12,6 +12,7 @@ from ...common.endpoint import is_ip
 from ...common.errors import Playbook, Problem, Remedy, TopologyError
 from ...common.paths import join
 from ...common.quorum import quorum
+from ...common.server_traits import SAMPLES
 from ...config import addresses
 from ...config.plan_types import (
     Dns,
@@ -33,7 +34,7 @@ from .group import check_single_cluster
 from .membership import locate_endpoint
 from .options import check_environment, read_options
 from .server import PlannedServer, build_node_options, find_default_log, plan_certificates, plan_tls
-from .variables import MODERN, PACKAGE, VARIABLES, HostVariables, check_cluster_wide_variables, read_machine
+from .variables import PACKAGE, HostVariables, check_cluster_wide_variables, read_machine
 
 
 def plan(
@@ -54,9 +55,9 @@ def plan(
             "there is no host to plan a cluster for",
             hint="Put the hosts into the group eventstore of the inventory",
         )
-    wrong_versions = list(requested_version.check_requested_version(machines, MODERN))
-    if wrong_versions:
-        machines = {host: {**variables, requested_version.NAME: None} for host, variables in machines.items()}
+    wrong_versions = list(requested_version.check_requested_version(machines))
+    if wrong_versions:  # only to fill in the keys of a plan that has problems
+        machines = {host: {**variables, requested_version.NAME: SAMPLES[0]} for host, variables in machines.items()}
     problems: list[Problem] = []
     inventory = [read_machine(host, variables, problems) for host, variables in machines.items()]
     problems += [*check_single_cluster(inventory, limited)] or check_cluster_wide_variables(inventory)
@@ -68,7 +69,6 @@ def plan(
     cluster = inventory[0]
     made: Plan = {
         "version": cluster["version"],
-        "version_said": any(variables.get(requested_version.NAME) is not None for variables in machines.values()),
         "cluster_name": cluster["cluster_name"],
         "mode": cluster["cluster_mode"],
         "cluster_size": 0,
@@ -118,12 +118,13 @@ def _fill(made: Plan, inventory: list[HostVariables], problems: list[Problem], w
     discovered_kind = "manager" if made["mode"] == "managers" else "database"
     known = [server for server in staying if server.kind == discovered_kind]
     made["dns"] = _plan_dns(inventory[0], known)
-    if not made["dns"] and inventory[0]["cluster_dns"] != VARIABLES["eventstore_cluster_dns"]["default"]:
-        made["client_name"] = inventory[0]["cluster_dns"].rstrip(".")
+    _note_discovery(made, inventory[0])
     for variables in inventory:
         running = planned[variables.host] if with_leaving or not variables["leaving"] else []
         made["hosts"][variables.host] = _plan_machine(made, variables, running, known)
         _note_sources(made["hosts"][variables.host], variables)
+        if variables["firewall_peers"] is not None:
+            made["hosts"][variables.host]["firewall_peers"] = variables["firewall_peers"]
         made["endpoints"] += (_plan_endpoint(made, server) for server in running)
     made["cluster"]["endpoints"], made["cluster"]["cluster_size"] = made["endpoints"], made["cluster_size"]
     _add_peers(made["hosts"])
@@ -133,9 +134,17 @@ def _fill(made: Plan, inventory: list[HostVariables], problems: list[Problem], w
             machine["exporter"]["options"]["Replicas"] = replicas
 
 
+def _note_discovery(made: Plan, cluster: HostVariables) -> None:
+    """Add what the variables of discovery say beyond the servers' options."""
+    if not made["dns"] and cluster["cluster_dns"]:
+        made["client_name"] = cluster["cluster_dns"].rstrip(".")
+    if not cluster["discovery"] and not cluster["cluster_dns"]:
+        made["is_discovery_unset"] = True
+
+
 def _plan_dns(cluster: HostVariables, known: list[PlannedServer]) -> Dns | None:
     """Return the DNS name by which the ``known`` servers are discovered; None with seeds."""
-    if cluster["discovery"] != "dns":
+    if cluster["discovery"] == "seeds" or not cluster["cluster_dns"]:
         return None
     return {
         "name": cluster["cluster_dns"],
@@ -254,7 +263,10 @@ def _build_environment(variables: HostVariables) -> dict[str, str]:
 
 
 def _plan_software(variables: HostVariables) -> Software:
-    package = variables["archive"] == PACKAGE and server_traits.traits(variables["version"]).package
+    traits = server_traits.traits(variables["version"])
+    has_repository = variables["managed"] and not variables.windows and not traits.managers
+    is_fallback = has_repository and variables["archive"] is None
+    package = (is_fallback or variables["archive"] == PACKAGE) and traits.package
     software: Software = {
         "root": variables["root"],
         "home": "",
@@ -264,6 +276,8 @@ def _plan_software(variables: HostVariables) -> Software:
         "executable": variables["executable"],
         "keep_versions": variables["keep_versions"],
     }
+    if is_fallback:
+        software["is_package_fallback"], software["checksum"] = True, None
     if variables["program_dirs"]:
         software["program_dirs"] = {str(version): str(path) for version, path in variables["program_dirs"].items()}
     if variables["version"] in variables["program_dirs"]:  # nothing is ever unpacked there

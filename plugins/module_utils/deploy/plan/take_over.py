@@ -16,7 +16,7 @@ from ...common import server_traits, versions
 from ...common.errors import SEE_STATUS, Again, Playbook, Problem, ProblemFacts, Remedy, Shell
 from ...common.secret import is_secret_variable, split_secrets
 from ...common.sentences import ADOPT, OWN_SERVICE, group_by_statement
-from ...config import addresses
+from ...config import addresses, stream_filter
 from ...config.options import option_set
 from ...config.plan_types import MachinePlan, NodePlan, Plan
 from ...config.values import plain
@@ -26,7 +26,7 @@ from .server import map_options_to_variables
 
 Facts = t.Mapping[str, t.Any]
 
-# Problems of es_preflight that are expected on a machine whose nodes are about to be taken over.
+# Problems of preflight that are expected on a machine whose nodes are about to be taken over.
 SECOND = "second-service"
 EXPECTED = ("port-taken", "no-software", "packaged-data", SECOND)
 # Variables that can differ, if the operator accepts it.
@@ -64,14 +64,22 @@ class MachineChange(t.TypedDict):
     copy_of: str
 
 
+class Decision(t.TypedDict):
+    """The work on each host, their ``order``, and ``lines`` to show. With ``problems``, no host may begin."""
+
+    problems: list[ProblemFacts]
+    order: list[str]
+    turns: dict[str, MachineChange]
+    lines: list[str]
+
+
 def take_over(
     plan: Plan, machines: t.Mapping[str, Facts], gossip: Facts, *, changes: str = "", stop: str = "", back: str = ""
-) -> dict[str, t.Any]:
-    """Plan a take-over: the work on each machine (``turns``), their ``order``, ``problems``, and ``lines`` to show.
+) -> Decision:
+    """Plan a take-over. ``machines``: host -> its ``HostServers``, with the ``look`` of preflight.
 
-    With any problem, no machine may begin. ``machines``: host -> the result of es_servers, with ``look`` of
-    es_preflight. ``changes``, ``stop``, ``back``: the cluster's name, typed to accept other options, to stop the only
-    node, and to roll back.
+    ``changes``, ``stop``, ``back``: the cluster's name, typed to accept other options, to stop the only node, and to
+    roll back.
     """
     leader = gossip["master"] or {}
     problems = list(_check_typed_names(plan["cluster_name"], changes=changes, back=back))
@@ -160,7 +168,7 @@ def _check_match(
 def _select_preflight_problems(
     machines: t.Mapping[str, Facts], matches: t.Mapping[str, t.Sequence[NodeMatch]]
 ) -> t.Iterator[ProblemFacts]:
-    """Yield the problems of es_preflight that also forbid a take-over."""
+    """Yield the problems of preflight that also forbid a take-over."""
     for host, facts in machines.items():
         ignored = set(EXPECTED)
         if host in matches and all(match.state == RUNS for match in matches[host]):
@@ -324,6 +332,8 @@ def _find_differences(
         default = plain(t.cast("t.Any", option.default)) if option else None
         running, planned = server["options"].get(name, default), wanted.get(name)
         if name in server["secrets"] or str(running) == str(planned):
+            continue
+        if stream_filter.is_turned_off_by_default(name, server["options"].get(name), planned):
             continue
         if packaged.differ(name, running, planned, server):
             yield Difference(name, running, planned, variables.get(name, OPTIONS))

@@ -42,7 +42,7 @@ _OF_SETTINGS = (
 # Variables without their prefix: those that none of FINDING_NODES acts on, and those of _USING_BACKUPS.
 _UNUSED_VARIABLES = (
     *("archive", "archive_checksum", "keep_versions", "rclone_archive", "rclone_archive_checksum", "turn"),
-    *("exporter_port", "firewall_clients", "verify_rate", "scavenge_backup", "scavenge_verify"),
+    *("exporter_port", "firewall_clients", "firewall_peers", "verify_rate", "scavenge_backup", "scavenge_verify"),
     *("backup_schedule", "backup_verify_schedule", "certificates_schedule", "scavenge_schedule", "verify_schedule"),
     *("continuous_backup", "backup_drill_dir", "backup_heartbeat"),
 )

@@ -7,6 +7,7 @@ Only additions are summarised. Whatever replaces or removes something keeps its 
 
 from __future__ import annotations
 
+import enum
 import posixpath
 import typing as t
 
@@ -14,17 +15,35 @@ from ...common.sentences import group_by_statement
 
 Diff = t.Mapping[str, t.Any]
 
-# The modules whose new files an operator reviews, as they come from the inventory.
-_REVIEWED = ("es_config", "es_certificates")
 _FULL_PATHS = 3
 
 
+class Subject(enum.Enum):
+    """What a task of a deployment changes."""
+
+    ACCOUNT = "the account"
+    SOFTWARE = "the software"
+    FENCE = "the fence"
+    CERTIFICATES = "the certificates"
+    REPOSITORY = "the settings of the backup repository"
+    FIREWALL = "the firewall"
+    CONFIGURATION = "the configuration"
+    SERVICES = "the services"
+    TIMERS = "the timers"
+    UPDATES = "the updates"
+
+
 class Step(t.NamedTuple):
-    """A module that has changed the host, or would. ``subject``: what it changes, such as "the timers"."""
+    """A change of the host, also in a dry run. ``module``: the one that has returned ``result``; empty for a step."""
 
     module: str
-    subject: str
+    subject: Subject
     result: t.Mapping[str, t.Any]
+
+    @property
+    def is_reviewed(self) -> bool:
+        """Whether an operator reviews its new files, as they come from the inventory."""
+        return self.module == "es_config" or self.subject is Subject.CERTIFICATES
 
 
 def list_diffs(result: t.Mapping[str, t.Any]) -> list[Diff]:
@@ -39,10 +58,10 @@ def shorten(host: str, steps: t.Iterable[Step], *, shows_configuration: bool) ->
     added: dict[str, list[str]] = {}
     for step in steps:
         for diff in list_diffs(step.result):
-            if (shows_configuration and step.module in _REVIEWED) or not _only_adds(step, diff):
+            if (shows_configuration and step.is_reviewed) or not _only_adds(step, diff):
                 kept.append(diff)
             else:
-                added.setdefault(step.subject, []).extend(_name_additions(step, diff))
+                added.setdefault(step.subject.value, []).extend(_name_additions(step, diff))
     if not added:
         return kept
     lines = [f"New on {host} (-v shows the full diff):"]

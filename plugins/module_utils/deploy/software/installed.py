@@ -21,7 +21,7 @@ from ...common.errors import DistributionError, FormatError
 from ...common.untrusted_input import parse_checksum, parse_json
 from ...database import gate
 from ...host import mono, procfs
-from ...host.files import atomic, locations
+from ...host.files import atomic, locations, locks
 from . import archive
 
 MARKER = ".es_distribution.json"
@@ -311,15 +311,9 @@ def install(source: Path, program: Path) -> None:
             atomic.write(program, content, mode=0o755)
 
 
-@contextlib.contextmanager
-def _lock(parent: Path) -> t.Iterator[None]:
-    """Let one run in at a time, as several inventory hosts may be one machine. The lock ends with its process."""
-    descriptor = os.open(parent, os.O_RDONLY | os.O_DIRECTORY)
-    try:
-        fcntl.flock(descriptor, fcntl.LOCK_EX)
-        yield
-    finally:
-        os.close(descriptor)
+def _lock(parent: Path) -> t.ContextManager[None]:
+    """Let one run in at a time, as several inventory hosts may be one machine."""
+    return locks.lock(parent, fcntl.LOCK_EX)
 
 
 def _read_checksum(home: Path) -> str | None:

@@ -10,12 +10,18 @@ import re
 import shlex
 import time
 
-from ...common.errors import DistributionError
+from ...common.errors import DistributionError, Remedy, Shell
 from ...host.vendor import Run, program
 
 LOCK_S = 120.0
 
-_WHICH = {"kurrentdb": " (the vendor's kurrent-lts has long-term releases only, kurrent-latest has all)"}
+# A package -> the script that adds its repository to a host. kurrent-latest has the long-term releases too.
+_SETUP = {
+    "eventstore-oss": "https://packagecloud.io/install/repositories/EventStore/EventStore-OSS/script.{kind}.sh",
+    "eventstoredb-ee": "https://packages.eventstore.com/public/eventstore/setup.{kind}.sh",
+    "kurrentdb": "https://packages.kurrent.io/public/kurrent-latest/setup.{kind}.sh",
+}
+_ONLY_FOR_APT = ("eventstore-oss",)
 
 
 def fetch(package: str, folder: str, run: Run) -> str:
@@ -42,9 +48,17 @@ def fetch(package: str, folder: str, run: Run) -> str:
     raise DistributionError(
         f"{by or 'this host'} cannot get it: {'; '.join(failures.values())}",
         where=package,
-        hint="Nothing was unpacked. Add the repository with this version to the host"
-        f"{_WHICH.get(name, '')}, or set an archive",
+        hint="Nothing was unpacked. Add the repository with this version to the host, or set eventstore_archive",
+        remedies=advise_to_add(name, by),
     )
+
+
+def advise_to_add(name: str, by: str) -> list[Remedy]:
+    """Return the command that adds the vendor's repository of a package, if there is one for this package manager."""
+    if not by or name not in _SETUP or (by == "dnf" and name in _ONLY_FOR_APT):
+        return []
+    script = _SETUP[name].format(kind="rpm" if by == "dnf" else "deb")
+    return [Remedy("To add the vendor's repository", Shell("", f"curl -fsSL {script} | sudo bash"))]
 
 
 def run_when_unlocked(command: list[str], run: Run, **options: str) -> tuple[int, str, str]:

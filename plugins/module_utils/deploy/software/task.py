@@ -53,6 +53,7 @@ RULES: dict[str, t.Any] = {
     "required_by": {"src": "checksum", "url": "checksum"},
 }
 _ACCOUNTS = "/etc"
+DIFF_TITLES = {"before_header": "installed software", "after_header": "installed software"}
 
 
 @dataclass
@@ -145,11 +146,12 @@ def _report(changes: _Changes, before: t.Sequence[Path], home: Path, executable:
     }
     if is_new:
         after.update(versions=[*left, str(home)], entries=changes.entries)
+    present = {"versions": [*map(str, before)], "programs": [], "directories": []}
     result = {
         "changed": is_new or bool(changes.removed or changes.leftovers or changes.directories or changes.programs),
         "removed": [str(path) for path in changes.removed],
         "executable": str(home / executable),
-        "diff": {"before": {"versions": [*map(str, before)], "programs": [], "directories": []}, "after": after},
+        "diff": {**DIFF_TITLES, "before": present, "after": after},
     }
     if changes.needs:
         result["needs"] = changes.needs

@@ -10,7 +10,7 @@ import typing as t
 from pathlib import Path
 
 from ...common.data_files import WRITER
-from ...common.errors import Again, Playbook, Problem, Remedy
+from ...common.errors import Again, Playbook, Problem, Remedy, append_remedies
 from ...common.versions import OTHER_VERSION, Version, is_newer, parse_release
 from ...config.plan_types import InspectedMachine, MachinePlan, list_machine_servers, list_machine_units
 from ...database import history_marker
@@ -41,9 +41,14 @@ def compare_last_versions(found: t.Mapping[str, str], version: str) -> t.Iterato
         if last == version:
             continue
         hint, remedies = advise_on_other_version(last, version)
-        hint += f". If you know that the data have version {version}, set preflight_last_version to it with -e"
+        hint = f"{append_remedies(hint, remedies)}. {describe_override(version)}"
         text = f"{service} last ran {last}, but eventstore_version is {version}"
         yield Problem(OTHER_VERSION, text, hint, remedies=remedies, subject=last)
+
+
+def describe_override(version: str) -> str:
+    """Return the sentence on how to turn off the check of the last version. It comes after the safe ways."""
+    return f"Only if you know that the data have version {version}, set preflight_last_version to it with -e"
 
 
 def advise_on_other_version(found: str, planned: str) -> tuple[str, list[Remedy]]:

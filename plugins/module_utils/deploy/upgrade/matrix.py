@@ -286,7 +286,7 @@ CROSSINGS: tuple[Crossing, ...] = (
         span("20.6.0", _ANY),
         _20_6,
         before=f"Create a certificate for every node. {INSECURE_ENDS_USERS}",
-        guide="guide_legacy.rst#upgrading-to-20-6-or-later",
+        guide="migrate.rst#upgrading-to-20-6-or-later",
         one_way="gossip, elections and replication differ, so a node of 5.x cannot join",
         going_back="undocumented; in one test each, 5.0.11 opened the data of 20.10.6 and of 22.10.5 with every event, "
         "after all nodes were stopped",
@@ -296,7 +296,7 @@ CROSSINGS: tuple[Crossing, ...] = (
         _20_6,
         before="Enable the protocols that clients use, as both are off by default: EnableAtomPubOverHTTP: true for "
         "HTTP, and EnableExternalTcp: true for TCP",
-        guide="guide_legacy.rst#client-applications",
+        guide="migrate.rst#client-applications",
     ),
     Crossing(
         span("20.6.0", _ANY),
@@ -408,7 +408,7 @@ CROSSINGS: tuple[Crossing, ...] = (
         span("26.2.0", _ANY),
         "source code of 26.2",
         before=f"Get a licence that includes MULTI_NODE_CLUSTER: without it, each node shuts down. {SET_KEY}",
-        guide="guide_licence.rst#setting-the-key",
+        guide="limits.rst#setting-the-key",
         clusters=True,
     ),
     Crossing(

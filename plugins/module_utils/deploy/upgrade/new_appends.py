@@ -8,6 +8,7 @@ import typing as t
 from pathlib import Path
 
 from ...common import meter
+from ...common.dry_runs import read_only
 from ...common.errors import EventStoreError
 from ...common.untrusted_input import make_printable
 from ...database.log.points import format_second
@@ -31,6 +32,7 @@ class Search(t.NamedTuple):
         return bool(self.several_streams or self.properties)
 
 
+@read_only
 def find_new_appends(directory: Path, start: int) -> Search:
     """Read the log of a node from ``start`` on, up to the end of the first such append."""
     try:

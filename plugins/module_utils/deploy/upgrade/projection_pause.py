@@ -18,7 +18,7 @@ from ...common.untrusted_input import make_printable
 from ...common.wait import wait_until
 from .way_back import advise_to_ignore
 
-BY_HAND = "See guide_upgrade.rst#stopping-the-projections"
+BY_HAND = "See upgrade.rst#stopping-the-projections"
 # Sends a method and a path to the present leader, as a user. Returns the status and the body, or 0 and the reason.
 Send = t.Callable[[str, str], tuple[int, str]]
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 import re
 import textwrap
 import typing as t
+from datetime import datetime, timezone
 
 from ...cluster.gossip.advice_generated import ADVICE
 from ...cluster.gossip.members import MASTERS
@@ -24,7 +25,33 @@ from ..plan.server import list_planned_servers
 from . import configuration, matrix, routes, support
 from .obstacles.assessment import is_checked
 
-HopFacts = t.Mapping[str, t.Any]
+
+class OneWay(t.TypedDict):
+    """A change that cannot be undone."""
+
+    since: str
+    text: str
+    going_back: str
+
+
+HopFacts = t.TypedDict(
+    "HopFacts",
+    {
+        "from": str,
+        "to": str,
+        "tls": str,  # if the hop changes only eventstore_tls, its value until now; else empty
+        "mode": str,  # a key of MODES
+        "nodes": list[str],  # those that do not run the new version yet
+        "before": list[str],  # the prerequisites
+        "how": dict[str, str],  # to meet each of them
+        "clients": list[str],  # the notes that concern applications
+        "one_way": list[OneWay],
+        "notes": list[str],
+        "inferred": str,  # empty if a document contains the hop
+        "measured": str,  # what was seen of it on real servers
+        "sources": list[str],
+    },
+)
 
 # The last line of a plan, which an upgrade leaves out.
 ONLY_PLANNED = "Nothing was changed. Plan again after each upgrade."
@@ -45,6 +72,15 @@ class Overview(t.TypedDict):
     is_ready: bool
 
 
+class Way(t.NamedTuple):
+    """The route to a version as ``hops``, and as ``lines`` to read. If it is refused, it has only ``problems``."""
+
+    hops: t.Sequence[HopFacts] = ()
+    lines: t.Sequence[str] = ()
+    problems: t.Sequence[ProblemFacts] = ()
+    overview: Overview | None = None  # of a route with hops
+
+
 def plan_upgrade_route(
     gossip: ClusterFacts,
     plan: Plan,
@@ -55,8 +91,11 @@ def plan_upgrade_route(
     shortest: bool = False,
     brief: bool = False,
     abandon: str = "",
-) -> dict[str, t.Any]:
-    """Return the route as ``hops`` and as ``lines`` to read; if it is refused, both are empty next to ``problems``.
+) -> Way:
+    """Find the hops that the vendor's documents allow, preferably those that keep the cluster running.
+
+    If the nodes run two versions that allow a rolling upgrade, the first hop finishes it. Downgrades are refused, and
+    so are nodes that do not report their version.
 
     ``stopped``: machines whose nodes need not answer -> service -> the version that it ran last. Where that is not
     known, it is ``start``; without it, the oldest one of all. ``shortest``: fewer hops, though more of them stop all
@@ -86,8 +125,25 @@ def plan_upgrade_route(
     return _describe_route(route, members, gossip, plan, brief=brief)
 
 
-def _refuse(*problems: ProblemFacts) -> dict[str, t.Any]:
-    return {"hops": [], "lines": [], "problems": list(problems)}
+def plan_with_support(gossip: ClusterFacts, plan: Plan, target: str) -> Way:
+    """Do as ``plan_upgrade_route``, and add what the vendor's support says of the versions on the way."""
+    way = plan_upgrade_route(gossip, plan, target)
+    if way.problems:
+        return way
+    versions = [*(member["es_version"] for member in gossip["members"]), *(hop["to"] for hop in way.hops)]
+    told = " ".join(note for hop in way.hops for note in hop["notes"])  # among them the defects of what is to come
+    today = datetime.now(timezone.utc).date()
+    advice = support.check_vendor_support(versions, today, hint=support.name_supported_releases(today))
+    new = [problem for problem in advice if problem.text not in told]
+    if way.overview:  # for the HTML report
+        way.overview["state"] += [problem.text for problem in new]
+    lines = format_problem_lines([problem.facts() for problem in new])
+    wrapped = [part for line in lines for part in textwrap.wrap(line, 72, subsequent_indent="  ")]
+    return way._replace(lines=[*way.lines, *wrapped])
+
+
+def _refuse(*problems: ProblemFacts) -> Way:
+    return Way(problems=problems)
 
 
 def _find_versions(
@@ -107,11 +163,11 @@ def _find_versions(
 
 def _describe_route(
     route: routes.Route, members: t.Sequence[MemberFacts], gossip: ClusterFacts, plan: Plan, *, brief: bool
-) -> dict[str, t.Any]:
+) -> Way:
     hops = [_describe_hop(hop, plan) for hop in route.hops]
     if not hops:
         done = f"{plan['cluster_name']} runs {route.target} on every node; there is nothing to do"
-        return {"hops": [], "lines": [done], "problems": []}
+        return Way(lines=[done])
     versions = [hop.end for hop in route.hops]
     count = _format_count(route, route.hops)
     overview = Overview(
@@ -125,7 +181,7 @@ def _describe_route(
     for sentence in overview["state"]:
         lines += _wrap(sentence)
     lines += _format_brief_body(hops, overview) if brief else _format_body(route, hops, overview, plan)
-    return {"hops": hops, "lines": lines, "problems": [], "overview": overview}
+    return Way(hops, lines, overview=overview)
 
 
 def _find_last_version(plan: Plan, name: str, versions: t.Mapping[str, str]) -> str:
@@ -160,11 +216,12 @@ def _is_relevant(crossing: matrix.Crossing, plan: Plan) -> bool:
     return plan["cluster_size"] > 1 or not crossing.clusters
 
 
-def _describe_hop(hop: routes.Hop, plan: Plan) -> dict[str, t.Any]:
+def _describe_hop(hop: routes.Hop, plan: Plan) -> HopFacts:
     passed = [crossing for crossing in hop.crossings if _is_relevant(crossing, plan)]
     return {
         "from": str(hop.start),
         "to": str(hop.end),
+        "tls": "",
         "mode": hop.edge.mode,
         "nodes": list(hop.nodes),
         "before": list(dict.fromkeys(crossing.before for crossing in passed if crossing.before)),
@@ -242,7 +299,7 @@ def _recommend_migration(route: routes.Route) -> t.Iterator[str]:
     if is_checked(str(route.hops[0].start)) and (len(route.hops) > 1 or route.hops[0].stops_all):
         yield (
             f"RECOMMENDED: playbook migrate moves this cluster to {route.target} on new Linux hosts in one step, with "
-            "a short outage and a way back. See guide_migrate.rst. This plan upgrades the present hosts"
+            "a short outage and a way back. See migrate.rst. This plan upgrades the present hosts"
         )
 
 
@@ -287,7 +344,7 @@ def format_hop_lines(hop: HopFacts, plan: Plan) -> t.Iterator[str]:
         told.append(("before", step))
         if step == matrix.BACK_UP_INDEX:
             told += [("", place) for place in _locate_indexes(hop, plan)]
-        told.append(("how", hop.get("how", {}).get(step, "")))
+        told.append(("how", hop["how"].get(step, "")))
     for change in hop["one_way"]:
         told.append(("ONE WAY", f"from {change['since']} on: {change['text']}"))
         told.append(("rollback", change["going_back"]))

@@ -44,7 +44,7 @@ def explain_no_pause(plan: Plan, old: str, new: str) -> str:
 
 
 def add_restore_point(note: Note, last_of_hosts: t.Sequence[t.Mapping[str, t.Any]], now: str) -> Note:
-    """Note what a restore can go back to. ``last_of_hosts``: ``last`` of es_backup_info, from each host."""
+    """Note what a restore can go back to. ``last_of_hosts``: the last successes of each host."""
     backups = [last["backup"] for last in last_of_hosts if "backup" in last]
     newest = min(backups, key=lambda backup: abs(backup["age"]))["name"] if backups else None
     is_uploading = any(last["uploaded"]["age"] < _UPLOADING_S for last in last_of_hosts if "uploaded" in last)

@@ -21,6 +21,7 @@ class Mount(t.NamedTuple):
     device: str
     root: Path
     point: Path
+    kind: str  # the type of the file system
 
 
 class Location(t.NamedTuple):
@@ -28,6 +29,11 @@ class Location(t.NamedTuple):
 
     device: str
     path: Path
+
+
+def expand(path: str) -> str:
+    """Expand ~ and variables in a path of the operator, as Ansible does in the options of a module."""
+    return os.path.expanduser(os.path.expandvars(path))
 
 
 def read_mounts(process: int | str = "self") -> list[Mount]:
@@ -44,7 +50,8 @@ def _parse_mounts(text: str) -> tuple[Mount, ...]:
     mounts = []
     for line in text.rstrip("\n").split("\n"):
         number, _parent, device, root, point = line.split(" ")[:5]
-        mounts.append(Mount(number, device, Path(_unescape(root)), Path(_unescape(point))))
+        kind = line.partition(" - ")[2].partition(" ")[0]
+        mounts.append(Mount(number, device, Path(_unescape(root)), Path(_unescape(point)), kind))
     return tuple(mounts)
 
 

@@ -107,6 +107,11 @@ def stop(name: str) -> list[str]:
     return ["net.exe", "stop", name]
 
 
+def end_process_tree(pid: int) -> list[str]:
+    """Return the command that ends a process and all below it by force."""
+    return ["taskkill.exe", "/F", "/T", "/PID", str(pid)]
+
+
 def set_start_mode(name: str, mode: str) -> list[str]:
     # To sc.exe, the name with its equals sign and the value are two words.
     return ["sc.exe", "config", name, "start=", _MODES[mode]]

@@ -10,6 +10,7 @@ import time
 import typing as t
 from pathlib import Path
 
+from ...common.dry_runs import read_only
 from ...common.errors import Again, FormatError, Remedy, ServiceError
 from ...database import backup_manifest
 from ...database.backup_manifest import BackupName
@@ -17,11 +18,15 @@ from ...database.checkpoints import EPOCH, read_checkpoint
 from ...database.data_directory import DataDirectory
 from ...database.log import chunks, records
 from ...database.move_aside import DB
-from . import commands, store
+from . import commands, mounts, store
 
 
 def describe(backups: store.Store, last_sent: t.Mapping[str, t.Any] | None = None) -> list[dict[str, t.Any]]:
-    """List the backups of a store with their sizes and status, as the module es_backup_info returns them.
+    """List the backups of a store with their sizes and status, the oldest first. Times are Unix times, or None.
+
+    ``size`` includes the files that are shared with other backups. ``due``: it waits to be sent. ``may_be_sent``: by
+    release 2.0. ``cut_of``: the backup of which it is the beginning. ``is_empty``: no client had written an event.
+    ``database`` is empty for an encrypted log, and ``epoch_id`` also if a later backup of its node is usable.
 
     ``last_sent``: the only off-site copy that release 2.0 has recorded.
     """
@@ -57,6 +62,13 @@ def describe(backups: store.Store, last_sent: t.Mapping[str, t.Any] | None = Non
     return described
 
 
+def list_warnings(backups: store.Store, data: str) -> list[str]:
+    """Say why the description of a store may lack backups. ``data``: the Db of a node of this host, if known."""
+    missing = mounts.find_missing(str(backups.path), data)[:1]
+    unmounted = [f"No disk is mounted at {point}, so its backups are not listed" for point in missing]
+    return [*unmounted, *backups.describe_unlisted()]
+
+
 def _read_epoch_id(backup: store.ListedBackup) -> str:
     """Read the ID of a backup's last epoch, without opening all chunks as ``Log`` does; empty if it is unreadable."""
     db = backup.path / DB
@@ -74,7 +86,7 @@ def _read_epoch_id(backup: store.ListedBackup) -> str:
 
 
 def parse_described(described: t.Mapping[str, t.Any]) -> store.ListedBackup:
-    """Read a backup as ``describe`` returns it. Older releases return fewer keys."""
+    """Read a backup as ``describe`` returns it."""
     name = BackupName.parse(described["name"])
     status = store.Status(
         verified=described.get("verified"),
@@ -101,6 +113,7 @@ def parse_described(described: t.Mapping[str, t.Any]) -> store.ListedBackup:
     )
 
 
+@read_only
 def list_away(command: str) -> list[str]:
     """Run the operator's eventstore_backup_list, and return the names of the off-site backups that it prints."""
     names: set[str] = set()

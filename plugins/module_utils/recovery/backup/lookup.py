@@ -22,7 +22,7 @@ CONTESTED = "backup-contested"
 SHOWN_NAMES = 5
 _SINCE = "all events since the backup"
 
-# The backups of one store as es_backup_info returns them, the oldest first.
+# The backups of one store as catalog.describe lists them, the oldest first.
 Described = t.Sequence[t.Mapping[str, t.Any]]
 
 
@@ -60,7 +60,7 @@ class Places:
         can_receive: bool = False,
         stored: Stored | None = None,
     ) -> None:
-        """Parse what es_backup_info has returned for each machine and for the controller."""
+        """Parse what ``catalog.describe`` has returned for each machine and for the controller."""
         self.machines = {host: list(map(catalog.parse_described, listed)) for host, listed in machines.items()}
         self.controller = list(map(catalog.parse_described, controller))
         self.away, self.unread, self.can_receive = away, unread, can_receive
@@ -193,7 +193,7 @@ def check_latest_has_events(latest: str, places: Places) -> Problem | None:
 def check_latest_is_own(latest: str, places: Places, nodes: t.Mapping[str, t.Mapping[str, t.Any]]) -> Problem | None:
     """Report that the latest backup belongs, or may belong, to a history that the cluster has left.
 
-    ``nodes``: those of the cluster, as es_preflight has seen them. A backup in other storage shows only its name.
+    ``nodes``: those of the cluster, as preflight has seen them. A backup in other storage shows only its name.
     """
     backup = places.find(latest)
     histories = {}

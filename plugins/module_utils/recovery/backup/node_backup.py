@@ -14,21 +14,19 @@ from pathlib import Path
 from ...common import explanations, meter, server_traits
 from ...common.errors import ConfigError, CorruptionError, Playbook, Remedy, ServiceError, StorageError
 from ...common.sentences import join_names
-from ...common.versions import Version, is_newer, is_release
+from ...common.times import format_stamp
 from ...common.wait import wait_until
 from ...config import keyed
 from ...config.options import option_set
 from ...config.settings import Settings, read_settings
-from ...database import backup_manifest, contents, data_directory, history_marker, move_aside, old_index, unmanaged
+from ...database import backup_manifest, contents, data_directory, history_marker, move_aside, unmanaged
 from ...database.chunk_files import CHUNK
 from ...database.data_directory import INDEX_MAP, LAST_BACKUP
-from ...database.disk import LOCAL, Corrupt, Disk, detect_damage
-from ...database.file_key import FileKey
+from ...database.disk import Corrupt, detect_damage
 from ...database.findings import Finding, Kind
 from ...database.integrity import last_verification
 from ...database.lineage import ORIGINAL_HISTORY
 from ...database.move_aside import DB, INDEX
-from ...deploy.upgrade.matrix import find_edge
 from ...host import procfs
 from ...host.files import locations, state_files
 from ...host.files.linked_index import warn_of_linked_index
@@ -184,7 +182,7 @@ def run(
         cluster=params["cluster"]["name"],
         node=node.name,
         version=version,
-        time=_format_time(began),
+        time=format_stamp(began),
         event=params["event"],
         history=history_marker.read_history(db, if_unmarked=ORIGINAL_HISTORY).name,
     )
@@ -279,18 +277,13 @@ def _count_new_bytes(
     return sum(file.used for part, file in files if not (file.is_final and f"{part}/{file.name}" in whole))
 
 
-def _format_time(seconds: float) -> str:
-    """Format a time as it begins the name of a backup, such as 20261218T201501Z."""
-    return time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(seconds))
-
-
 def _choose_free_name(backups: store.Store, new: backup_manifest.Backup) -> None:
     """Give the new backup a later second if its name is taken: the backup and scavenge timers can fire together."""
 
     def is_free() -> bool:
         """Move the new backup to the present second if its name is taken, and tell whether the name is free then."""
         if os.path.lexists(backups.path / new.name):
-            new.time = _format_time(time.time())
+            new.time = format_stamp(time.time())
         return not os.path.lexists(backups.path / new.name)
 
     wait_until(is_free, bool, timeout_s=3)
@@ -519,31 +512,4 @@ def require_running_without_scavenge(name: str, source: Source) -> None:
             "no backup was made: the node is being scavenged, which replaces its files",
             where=name,
             hint="Wait until the scavenge has finished, or choose another node with --limit",
-        )
-
-
-def is_upgradable(start: str, end: str) -> bool:
-    """Tell whether two versions are the same release, or one upgrade leads from the first to the second."""
-    return is_release(start, end) or find_edge(Version.parse(start), Version.parse(end)) is not None
-
-
-def leave_out_misread_index(backup: backup_manifest.Backup, version: str, disk: Disk = LOCAL) -> None:
-    """Drop the index from ``files`` if a node of this version would misread it. That node then rebuilds it."""
-    if old_index.is_misread(backup.path / INDEX, backup.version, version, disk):
-        backup.files = {key: file for key, file in backup.files.items() if not FileKey.parse(key).is_index}
-
-
-def require_readable(backup: backup_manifest.Backup, version: str) -> None:
-    """Raise ServiceError if the node would not start with data of the backup's version.
-
-    An import has only a log, which later versions open (measured with the logs of 3.4.0, 4.1.4 and 5.0.11).
-    """
-    has_index = any(FileKey.parse(key).is_index for key in backup.files)
-    if backup.is_of_import and not has_index and is_newer(version, backup.version):
-        return
-    if not is_upgradable(backup.version, version):
-        raise ServiceError(
-            f"the backup is of version {backup.version}, and {version} may not start with its data",
-            where=backup.name,
-            hint="Nothing was changed. Deploy the version of the backup, restore it, and upgrade the cluster",
         )

@@ -28,7 +28,7 @@ from ...database.backup_manifest import FORMAT, MANIFEST, Backup, BackupName, lo
 from ...database.disk import LOCAL, Disk, is_lost
 from ...database.file_key import FileKey
 from ...database.move_aside import DB, INDEX, now
-from ...host.files import atomic
+from ...host.files import atomic, locks
 from ...host.files.directories import Others, opened
 
 DIRECTORY = "/var/backups/eventstore"
@@ -203,20 +203,9 @@ def identify(directory: Path, position: int) -> str:
 @contextlib.contextmanager
 def keep_in_use(directory: Path) -> t.Iterator[None]:
     """Keep other runs from removing a backup, finished or not; FileNotFoundError if one has just done so."""
-    with _lock(directory, fcntl.LOCK_SH):
+    with locks.lock(directory, fcntl.LOCK_SH):
         directory.stat()
         yield
-
-
-@contextlib.contextmanager
-def _lock(directory: Path, how: int) -> t.Iterator[None]:
-    """Hold an flock on a directory during the ``with`` block. ``how``: the flags of flock."""
-    descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
-    try:
-        fcntl.flock(descriptor, how)
-        yield
-    finally:
-        os.close(descriptor)
 
 
 def describe_failed_note(error: OSError) -> str:
@@ -401,10 +390,16 @@ class Store:
         """Delete the unfinished backups that no run is writing, and finish the deletions that were interrupted."""
         # BlockingIOError: another run is using the directory. FileNotFoundError: another run has just removed it.
         for path in self.path.glob(f"{UNFINISHED}*"):
-            with contextlib.suppress(BlockingIOError, FileNotFoundError), _lock(path, fcntl.LOCK_EX | fcntl.LOCK_NB):
+            with (
+                contextlib.suppress(BlockingIOError, FileNotFoundError),
+                locks.lock(path, fcntl.LOCK_EX | fcntl.LOCK_NB),
+            ):
                 self.disk.remove_scratch(path)
         for path in self.path.glob(f"{REMOVED}*"):
-            with contextlib.suppress(BlockingIOError, FileNotFoundError), _lock(path, fcntl.LOCK_EX | fcntl.LOCK_NB):
+            with (
+                contextlib.suppress(BlockingIOError, FileNotFoundError),
+                locks.lock(path, fcntl.LOCK_EX | fcntl.LOCK_NB),
+            ):
                 self._finish_removal(path)
 
     def _finish_removal(self, hidden: Path) -> None:
@@ -468,7 +463,7 @@ class Store:
             return False
         hidden = self.path / f"{REMOVED}{backup.name}"
         try:
-            with _lock(backup.path, fcntl.LOCK_EX | fcntl.LOCK_NB):
+            with locks.lock(backup.path, fcntl.LOCK_EX | fcntl.LOCK_NB):
                 self.disk.move(backup.path, hidden)
                 atomic.sync(self.path)  # or a power cut could leave a part of it under its name
                 self._finish_removal(hidden)

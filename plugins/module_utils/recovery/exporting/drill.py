@@ -100,10 +100,7 @@ class _State(t.NamedTuple):
 
 def describe_estimate(seconds: float) -> str:
     """Say how long a full restore would take, and what that figure leaves out."""
-    return (
-        f"would take about {format_duration(seconds)} to download the data and start a node, "
-        "not counting Ansible and the rebuild of the node's stream filter"
-    )
+    return f"would take about {format_duration(seconds)} to download the data and start a node, not counting Ansible"
 
 
 def require_possible(setup: Setup, location: str) -> None:

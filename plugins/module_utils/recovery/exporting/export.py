@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Writes a data directory from the repository, or from a backup or a log of this host. The work of es_backup_export."""
+"""Writes a verified data directory from the repository, or from a backup or a log of this host, and changes neither.
+
+No server can start on the directory before it is complete. The next run resumes an interrupted one.
+"""
 
 from __future__ import annotations
 
-import os
-import typing as t
 from pathlib import Path
 
 from ...common import meter, server_traits
@@ -14,37 +15,39 @@ from ...common.space import format_byte_size
 from ...database import disk, gate
 from ...database.file_key import FileKey
 from ...database.move_aside import DB, INDEX
-from ...host.files import atomic
+from ...host.files import atomic, locations
 from ..backup import mounts, node_copy, store
 from ..restore.choice import losses
+from ..restore.choice.sources import LogQuery
 from ..restore.staging.blueprint import Blueprint
 from ..restore.staging.pieces import NO_CRC, Piece
-from ..restore.steps import cut_task
 from ..restore.stored.stored_logs import LIST_BACKUPS
+from ..restore.stored.stored_task import Access
 from .destination import Destination, require_apart
-from .export_source import Chooser, NeedsBackup, Params
+from .export_source import Chooser, NeedsBackup
 from .stored_copy import StoredCopy
 
 
-def run(given: Params, *, check: bool) -> dict[str, t.Any]:
-    """Export what the arguments of the module name, and return its result."""
-    params = {**given, "target": given["cluster"], "history": "", "version": ""}
-    if not (cut_task.read_point(params) or params["backup"]):
+def run(query: LogQuery, access: Access | None, dest: str, owner: str = "", *, check: bool) -> list[str]:
+    """Export the backup or the point of a query into a new or empty directory, and return the lines to print.
+
+    ``owner``: USER or USER:GROUP; by default the owner of the node's data, or else of ``dest``.
+    """
+    if not (query.point or query.backup):
         raise ConfigError("expected backup_name, which can be latest, or restore_until", remedies=[LIST_BACKUPS])
-    require_apart(
-        Path(params["dest"]), "export_path", params["location"] or "", os.path.join(params["path"], params["cluster"])
-    )
-    mounts.require_mounted(params["dest"])
-    target = Destination(Path(params["dest"]), params["owner"], params["data"])
+    path = Path(locations.expand(dest))
+    require_apart(path, "export_path", access.location if access else "", str(query.open_store().path))
+    mounts.require_mounted(str(path))
+    target = Destination(path, owner, query.data)
     try:
         with store.leave_unmarked(is_dry_run=check):
-            source = Chooser(params, target, is_dry_run=check).find_source()
+            source = Chooser(query._replace(target=query.cluster), access, target, is_dry_run=check).find_source()
     except NeedsBackup as needed:
-        return {"changed": True, "backup": needed.where, "lines": [str(needed)]}
+        return [str(needed)]
     if source.files.version and server_traits.traits(source.files.version).secondary_indexes:
         source.lines.append(losses.REBUILD_WARNING)
     if not target.is_begun:
-        target.require_room(source.files.size, source.files.size, given["data"])
+        target.require_room(source.files.size, source.files.size, query.data)
     if not check:
         with target.open():
             if source.reader:
@@ -57,7 +60,7 @@ def run(given: Params, *, check: bool) -> dict[str, t.Any]:
         f"{target.path} {'would have' if check else 'has'} database {source.files.database[:8] or '(encrypted)'} up to "
         f"position {source.files.position}: {format_byte_size(source.files.size)}, owned by {target.describe_owner()}"
     )
-    return {"changed": True, "backup": source.files.name, "lines": [*source.lines, outcome]}
+    return [*source.lines, outcome]
 
 
 def _copy_local(files: Blueprint, target: Destination) -> bool:

@@ -18,6 +18,7 @@ from ..repository.log_name import LogName
 from ..repository.storage import Repository
 from ..restore.choice import losses, target_choice
 from ..restore.choice.candidates import Survey, find_last_client_event
+from ..restore.choice.sources import LogQuery
 from ..restore.staging import blueprint
 from ..restore.staging.blueprint import Blueprint
 from ..restore.steps import cut_task
@@ -26,10 +27,9 @@ from ..restore.stored.point_search import Action, Decision, PointSearch, Situati
 from ..restore.stored.preferences import Rule, pick_latest
 from ..restore.stored.stored_logs import LIST_BACKUPS, UNCHANGED
 from ..restore.stored.stored_reader import Description, StoredReader
-from ..restore.stored.stored_task import AroundPoint
+from ..restore.stored.stored_task import Access, AroundPoint
 from .destination import Destination
 
-Params = t.Mapping[str, t.Any]
 _THIS_HOST, _DOWNLOADS = "this host", "the repository"
 _RECEIVER = "The export"
 
@@ -49,14 +49,13 @@ class NeedsBackup(ServiceError):
 class Chooser:
     """Finds the source of one export. Backups that have to be cut are downloaded into its destination."""
 
-    def __init__(self, params: Params, destination: Destination, *, is_dry_run: bool) -> None:
-        """Read nothing yet. ``params``: the arguments of the module, with those that es_cut needs too."""
-        self._has_repository = bool(params["repository"])
-        self._params, self._destination, self._is_dry_run = params, destination, is_dry_run
-        self._point = cut_task.read_point(params)
-        self._name: str = "" if params["backup"] == lookup.LATEST else params["backup"]
-        own = params if self._point else {**params, "data": []}
-        self._places = {_THIS_HOST: own, _DOWNLOADS: {**params, "path": str(destination.work), "data": []}}
+    def __init__(self, query: LogQuery, access: Access | None, destination: Destination, *, is_dry_run: bool) -> None:
+        """Read nothing yet. ``query``: its backup can be latest. ``access``: None without a repository."""
+        self._query, self._access, self._destination, self._is_dry_run = query, access, destination, is_dry_run
+        self._has_repository, self._point = access is not None, query.point
+        self._name = "" if query.backup == lookup.LATEST else query.backup
+        own = query if self._point else query._replace(data=())
+        self._places = {_THIS_HOST: own, _DOWNLOADS: query._replace(path=str(destination.work), data=())}
         self.downloaded: list[str] = []
         self._warnings: list[str] = []
 
@@ -66,7 +65,7 @@ class Chooser:
             self._name = self._resolve_name()
         decision = self._decide() if self._has_repository else Decision(Action.USE_HOSTS)
         source = self._describe_stored(decision) if decision.action is Action.USE_REPOSITORY else self._describe_local()
-        for db in () if self._point else self._params["data"]:
+        for db in () if self._point else self._query.data:
             with contextlib.suppress(FormatError, OSError):  # an export is often made because that disk has failed
                 self._warn_of_longer_log(Log(Path(db), salvage=True), source.files)
         return source._replace(lines=[*source.lines, *self._warnings])
@@ -83,13 +82,13 @@ class Chooser:
         """Return the name that backup_name stands for, and warn if another backup may be newer."""
         if self._name:
             return self._name
-        params, places = self._params, lookup.Places({_THIS_HOST: catalog.describe(self._open_store(_THIS_HOST))})
+        places = lookup.Places({_THIS_HOST: catalog.describe(self._open_store(_THIS_HOST))})
         local = lookup.find_latest(places, move_aside.now())
         stored = stored_task.require_latest(self._repository) if self._has_repository else ""
         name = pick_latest({Rule.CURRENT_LOG: stored, Rule.LOCAL_BACKUP: local}, sees_all_hosts=False)
         if not name:
-            where = " and ".join(filter(None, (params["path"], params["location"])))
-            text = f"there is no backup of {params['cluster']} with events in {where}"
+            where = " and ".join(filter(None, (self._query.path, self._access.location if self._access else "")))
+            text = f"there is no backup of {self._query.cluster} with events in {where}"
             raise ServiceError(text, codes=["backup-missing"], remedies=[LIST_BACKUPS])
         if not stored:
             self._warnings.append("This is the latest backup on this host. Other hosts were not asked")
@@ -134,12 +133,11 @@ class Chooser:
 
     def _open_store(self, place: str) -> store.Store:
         """Return the backups of this host, or the downloaded ones."""
-        return store.Store(self._places[place]["path"], self._params["cluster"])
+        return self._places[place].open_store()
 
     def _survey(self, place: str) -> Survey:
         """Find the point, or the end of the backup, in the logs of this host or in the downloaded ones."""
-        found = cut_task.survey({**self._places[place], "backup": self._name})
-        return t.cast(Survey, found["survey"])
+        return cut_task.survey(self._places[place]._replace(backup=self._name))["survey"]
 
     @functools.cached_property
     def surveys(self) -> dict[str, Survey]:
@@ -161,10 +159,10 @@ class Chooser:
         target_choice.require_no_longer_backup(self.surveys, self._point, target)
         offer = target.source if self._point else None
         place = self._places[offer["machine"] if offer else _THIS_HOST]
-        found = blueprint.describe({**place, "backup": self._name, "offers": [offer] if offer else []})
-        if not found["blueprint"]:
-            raise ServiceError(found["errors"][0])
-        files = Blueprint.unpack(found["blueprint"])
+        found = blueprint.describe(place._replace(backup=self._name), [offer] if offer else [])
+        if not found.blueprint:
+            raise ServiceError(found.errors[0])
+        files = Blueprint.unpack(found.blueprint)
         if files.suspects:
             raise CorruptionError(
                 f"{gate.list_names(files.suspects)} was corrupt when it was backed up",
@@ -179,7 +177,7 @@ class Chooser:
     @functools.cached_property
     def _repository(self) -> Repository:
         """The repository. It is opened at its first use, so a backup of this host can be exported during an outage."""
-        return stored_task.open_repository(self._params)
+        return stored_task.open_repository(t.cast("Access", self._access))
 
     def look_around(self, point: Point) -> AroundPoint:
         """Find what the repository has at and before a point."""
@@ -204,7 +202,7 @@ class Chooser:
         is_missing = downloads.has_failed_log(name) or not downloads.find(name)
         if is_missing:
             size = stored_files.require_manifest(self._repository, LogName.find_backup(name)).size
-            self._destination.require_room(2 * size, size, self._params["data"])  # the download, and its cut copy
+            self._destination.require_room(2 * size, size, self._query.data)  # the download, and its cut copy
         if self._is_dry_run:
             raise NeedsBackup(f"it would be downloaded and cut, which needs twice its size. {reason}", where=name)
         with self._destination.open():
@@ -218,7 +216,7 @@ class Chooser:
         """Return the command that exports another source. This export fills its directory, so that needs another."""
         path = {} if self._is_dry_run else {"export_path": f"{self._destination.path}-2"}
         replaced = "restore_until" if "backup_name" in source else "backup_name"
-        is_given = self._point if "backup_name" in source else self._params["backup"]
+        is_given = self._point if "backup_name" in source else self._query.backup
         return Again({**source, **path}, without=replaced if is_given else "")
 
     def _warn(self, text: str) -> None:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Reads, marks and puts aside the log of one node for playbook promote; this is the work of es_promotion."""
+"""Reads, marks and puts aside the log of one node for the playbooks promote and scale."""
 
 from __future__ import annotations
 
@@ -8,9 +8,11 @@ import contextlib
 import os
 import time
 import typing as t
+from dataclasses import dataclass
 from pathlib import Path
 
 from ...common import data_files
+from ...common.dry_runs import read_only
 from ...common.errors import Again, EventStoreError, FormatError, Remedy, ServiceError
 from ...common.space import format_byte_size
 from ...database import checkpoints, data_directory, gate, history_marker, identity, move_aside
@@ -26,7 +28,18 @@ from ..restore.choice import losses
 from ..restore.choice.candidates import CutFacts, describe_kept
 from . import failback
 
-Params = t.Mapping[str, t.Any]
+
+@dataclass(frozen=True)
+class HeldNode:
+    """A stopped node, which this run holds as ``hold_owner``. It is changed only while that hold is in place."""
+
+    config: str
+    db: str
+    index: str | None
+    hold_owner: str
+
+    def locate_index(self) -> str:
+        return self.index or os.path.join(self.db, "index")
 
 
 class LogFacts(t.TypedDict):
@@ -62,6 +75,18 @@ class Own(t.TypedDict):
     aside: str
     rank: list[int]
     loss: losses.Loss
+
+
+class Observation(t.NamedTuple):
+    """A log, and the Unix time of its host, whose clock dates its events."""
+
+    log: LogFacts
+    time: float
+
+
+@read_only
+def observe(config: str, db: str) -> Observation:
+    return Observation(survey(config, db), time.time())
 
 
 def survey(config: str, db: str) -> LogFacts:
@@ -116,6 +141,7 @@ def _measure_files(db: str) -> int:
     return size
 
 
+@read_only
 def require_space(db: str, size: int) -> None:
     """Raise ServiceError if a node is empty, and the leader's log of this size does not fit on its disk."""
     free = LOCAL.measure_space(Path(db)).free
@@ -164,6 +190,7 @@ def _diverged_before_promotion(aside: Path, kept: CutFacts) -> bool | None:
     return None
 
 
+@read_only
 def compare(db: str, kept: CutFacts | None, *, is_aside: bool) -> Own | None:
     """Count the events that a node's log has and the leader's log ``kept`` lacks; None if there is no such log.
 
@@ -179,11 +206,13 @@ def compare(db: str, kept: CutFacts | None, *, is_aside: bool) -> Own | None:
     return Own(aside=aside, rank=[found.epoch, found.log_end], loss=loss)
 
 
-def put_aside(config: str, db: str, index: str, history: str = "") -> bool:
+def put_aside(node: HeldNode, history: str = "") -> bool:
     """Move a stopped node's data to before-restore-TIME and permit it to start empty; return whether it changed.
 
     ``history``: the one that it will join, whose time names the directory. Only an unfinished rewind is deleted.
     """
+    config, db, index = node.config, node.db, node.locate_index()
+    holds.require_own(config, node.hold_owner)
     failback.undo(move_aside.locate_data_directories(db, index))
     is_noted = history_marker.locate_directory_note(config).exists()
     if _is_half_aside(config, db):
@@ -197,62 +226,45 @@ def put_aside(config: str, db: str, index: str, history: str = "") -> bool:
     return True
 
 
-def mark(config: str, db: str, new: history_marker.Mark, proposal: int | None) -> None:
+def mark(node: HeldNode, history: str, version: str, proposal: int | None = None) -> None:
     """Write a new history marker to the data of a stopped node, and ``proposal`` to its proposal.chk.
 
     The number of its next epoch will be above ``proposal``.
     """
-    gate.require_unused(db)
-    history_marker.record(config if os.path.exists(config) else "", db, new)
-    path = Path(db, data_directory.PROPOSAL)
+    holds.require_own(node.config, node.hold_owner)
+    gate.require_unused(node.db)
+    new = history_marker.make_mark(history, version)
+    history_marker.record(node.config if os.path.exists(node.config) else "", node.db, new)
+    path = Path(node.db, data_directory.PROPOSAL)
     if proposal is not None and path.exists():  # servers have it from 20.10 on
-        state_files.write(path, checkpoints.encode(proposal), like=Path(db))
+        state_files.write(path, checkpoints.encode(proposal), like=Path(node.db))
 
 
-def run(params: Params, *, check: bool) -> dict[str, t.Any]:
-    """Do the step ``state`` of es_promotion on one node, and return the result of the module."""
-    config, db, state = params["config"], params["data"], params["state"]
-    if state == "seen":
-        return {"changed": False, "log": survey(config, db), "time": time.time()}
-    if state == "compared":
-        return {"changed": False, "own": compare(db, params["kept"], is_aside=params["is_aside"])}
-    if state == "measured":
-        require_space(db, params["size"])
-        return {"changed": False}
-    if check:
-        return {"changed": True}
-    holds.require_own(config, params["hold_owner"] or "")
-    if state == "released":
-        return {"changed": _release_hold(config)}
-    if state == "marked":
-        mark(config, db, history_marker.make_mark(params["history"], params["version"]), params["proposal"])
-        return {"changed": True}
-    index = params["index"] or os.path.join(db, "index")
-    if state == "rewound":
-        return _rewind_or_stay_empty(params, index)
-    return {"changed": put_aside(config, db, index, params.get("history") or "")}
-
-
-def _release_hold(config: str) -> bool:
-    """Remove the hold of promote, but not that of a repair that has begun meanwhile."""
-    hold = holds.read_hold(config)
+def release(node: HeldNode) -> bool:
+    """Remove the hold of promote, but not that of a repair that has begun meanwhile; return whether there was one."""
+    holds.require_own(node.config, node.hold_owner)
+    hold = holds.read_hold(node.config)
     if not hold or hold.operation != holds.PROMOTE:
         return False
-    holds.release(config)
+    holds.release(node.config)
     return True
 
 
-def _rewind_or_stay_empty(params: Params, index: str) -> dict[str, t.Any]:
-    """Give a returning node the common part of its set-aside log. If that fails, leave it empty and only warn."""
-    db, new = params["data"], history_marker.make_mark(params["history"], params["version"])
-    data_dirs = move_aside.locate_data_directories(db, index)
+def rewind(node: HeldNode, kept: CutFacts, history: str, version: str) -> str | None:
+    """Give a returning node the part of its set-aside log that the leader's log ``kept`` has too, with its history.
+
+    If that fails, leave the node empty, and return a warning.
+    """
+    holds.require_own(node.config, node.hold_owner)
+    new = history_marker.make_mark(history, version)
+    data_dirs = move_aside.locate_data_directories(node.db, node.locate_index())
     try:
-        failback.rewind(params["config"], data_dirs, _find_newest_aside(db), params["kept"], new)
+        failback.rewind(node.config, data_dirs, _find_newest_aside(node.db), kept, new)
     except (EventStoreError, OSError) as error:
         if failback.list_interrupted(data_dirs):
             raise
-        return {"changed": False, "warnings": [f"A returning node starts empty and copies the whole log: {error}"]}
-    return {"changed": True}
+        return f"A returning node starts empty and copies the whole log: {error}"
+    return None
 
 
 def _find_newest_aside(db: str) -> str:

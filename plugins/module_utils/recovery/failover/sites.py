@@ -99,7 +99,14 @@ def _rank_history(node: Node) -> tuple[int, int]:
 
 
 def _is_of_older_history(node: Node, newest: Node | None) -> bool:
-    """Tell whether a node's log is from before the history of the node ``newest``, so that its data must go aside."""
+    """Tell whether a node's log is from before the history of the node ``newest``, so that its data must go aside.
+
+    Example: ``newest`` was promoted on Tuesday at position 500, and has begun an epoch there. Of the other nodes,
+
+    - one that has written under another history is older;
+    - one that has only the mark of Monday's promotion is older, but one with only Wednesday's is not;
+    - one whose history is unknown is older, unless it has that epoch at 500, or a later one of ``newest``.
+    """
     if newest is None or not node.log["end"] or node.history == newest.history:
         return False
     if _has_written_history(node):

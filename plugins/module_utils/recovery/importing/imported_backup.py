@@ -36,7 +36,7 @@ _SAMPLED_RECORDS = 1000
 
 
 class Request(t.NamedTuple):
-    """An import of the database at or below ``source`` into the store ``backups``.
+    """An import of the database at or below ``source`` into the directory of backups ``path``.
 
     ``version``: that of the cluster, which is assumed unless the copy has a history marker. ``data``: the directory of
     a node of this host, whose account will run the verification; empty if there is none. ``repository``: the file with
@@ -44,11 +44,36 @@ class Request(t.NamedTuple):
     """
 
     source: Path
-    backups: store.Store
+    path: str
     cluster: str
     version: str
     data: str = ""
     repository: str = ""
+
+    @property
+    def backups(self) -> store.Store:
+        return store.Store(locations.expand(self.path), self.cluster)
+
+
+class Imported(t.NamedTuple):
+    """The ``backup`` in ``directory``, and the data directory ``source`` from which it was made.
+
+    ``last_event``: its time in UTC; empty if there is none. ``cut``: how far the node had written beyond ``position``.
+    ``rebuild_seconds``: an estimate for the index. ``is_uploaded``: it is new in the repository; None without one.
+    """
+
+    backup: str
+    directory: str
+    source: str
+    database: str
+    last_event: str
+    position: int
+    cut: int
+    size: int
+    rebuild_seconds: int
+    warnings: list[str]
+    is_changed: bool = False
+    is_uploaded: bool | None = None
 
 
 class _FileState(t.NamedTuple):
@@ -65,12 +90,12 @@ class _StoredChunk(t.NamedTuple):
     file: disk.File
 
 
-def run(request: Request, *, check: bool) -> dict[str, t.Any]:
-    """Import a copy unless the store has its log already, and return the result of es_backup_import.
+def run(request: Request, *, check: bool) -> Imported:
+    """Import a copy up to its last complete batch, unless the store has its log already.
 
     An earlier import of the same log is deleted and replaced if it is damaged. ``check``: verify, but write nothing.
     """
-    db = _locate_source(request)
+    db = _locate_source(request._replace(source=Path(locations.expand(str(request.source)))))
     before = _read_file_states(db)
     try:
         with _explain_file_errors(db, request.backups):
@@ -81,7 +106,7 @@ def run(request: Request, *, check: bool) -> dict[str, t.Any]:
             is_needed = not _has_intact_backup(request.backups, new.name)
             if is_needed and check:
                 shared = _find_stored_chunks(request.backups, intact, new.name)
-                node_copy.require_space(request.backups.path, result["size"] - _count_shared_bytes(shared))
+                node_copy.require_space(request.backups.path, result.size - _count_shared_bytes(shared))
                 _verify_chunks(intact, shared)
                 _require_unchanged(db, before)
             elif is_needed:
@@ -90,9 +115,9 @@ def run(request: Request, *, check: bool) -> dict[str, t.Any]:
         _require_unchanged(db, before)  # a file that changes while it is read only looks corrupt
         raise
     if not request.repository:
-        return {"changed": is_needed, **result}
+        return result._replace(is_changed=is_needed)
     is_uploaded = _upload(request, new.name, check=check)
-    return {"changed": is_needed or is_uploaded, **result, "uploaded": is_uploaded}
+    return result._replace(is_changed=is_needed or is_uploaded, is_uploaded=is_uploaded)
 
 
 def _upload(request: Request, name: str, *, check: bool) -> bool:
@@ -190,39 +215,39 @@ def _plan_backup(request: Request, intact: IntactLog) -> Backup:
     )
 
 
-def _describe(request: Request, intact: IntactLog, new: Backup) -> dict[str, t.Any]:
+def _describe(request: Request, intact: IntactLog, new: Backup) -> Imported:
     """Return what the operator is told about an import, which is the same in a dry run and in a repeated run."""
     log = intact.log
     last_event = log.find_last_event(log.end)
     size = _count_bytes(intact)
-    return {
-        "backup": new.name,
-        "directory": str(request.backups.path / new.name),
-        "source": str(log.directory),
-        "database": records.parse_epoch(next(log.walk())).id,
-        "last_event": format_second(last_event.time) if last_event else "",
-        "position": log.end,
-        "cut": intact.reached - log.end,
-        "size": size,
-        "rebuild_seconds": _estimate_rebuild_seconds(intact, size),
-        "warnings": intact.warnings,
-    }
+    return Imported(
+        backup=new.name,
+        directory=str(request.backups.path / new.name),
+        source=str(log.directory),
+        database=records.parse_epoch(next(log.walk())).id,
+        last_event=format_second(last_event.time) if last_event else "",
+        position=log.end,
+        cut=intact.reached - log.end,
+        size=size,
+        rebuild_seconds=_estimate_rebuild_seconds(intact, size),
+        warnings=intact.warnings,
+    )
 
 
-def format_result(result: t.Mapping[str, t.Any], *, check: bool) -> list[str]:
+def format_result(result: Imported, *, check: bool) -> list[str]:
     """Return the lines that are printed for the result of ``run``."""
-    cut = f"up to {format_byte_size(result['cut'])} after it were cut" if result["cut"] else "nothing was cut"
-    rebuild = meter.format_duration(result["rebuild_seconds"])
+    cut = f"up to {format_byte_size(result.cut)} after it were cut" if result.cut else "nothing was cut"
+    rebuild = meter.format_duration(result.rebuild_seconds)
     outcome = "would be imported" if check else "was imported"
-    upload = ("would be uploaded to" if check else "was uploaded to") if result.get("uploaded") else "is already in"
+    upload = ("would be uploaded to" if check else "was uploaded to") if result.is_uploaded else "is already in"
     return [
-        f"found database {result['database']} in {result['source']}, with {format_byte_size(result['size'])} of log",
-        f"its last event is of {result['last_event']}" if result["last_event"] else "it has no event",
-        f"its last complete batch ends at position {result['position']}; {cut}",
+        f"found database {result.database} in {result.source}, with {format_byte_size(result.size)} of log",
+        f"its last event is of {result.last_event}" if result.last_event else "it has no event",
+        f"its last complete batch ends at position {result.position}; {cut}",
         f"after a restore, each node needs about {rebuild} to rebuild its index, unless it has one of this log",
-        f"retention never deletes an import; remove {result['directory']} when you no longer need it",
-        *([f"it {upload} the repository, where it never expires"] if "uploaded" in result else []),
-        f"it {outcome if result['changed'] else 'is already imported'} as backup {result['backup']}",
+        f"retention never deletes an import; remove {result.directory} when you no longer need it",
+        *([f"it {upload} the repository, where it never expires"] if result.is_uploaded is not None else []),
+        f"it {outcome if result.is_changed else 'is already imported'} as backup {result.backup}",
     ]
 
 

@@ -128,7 +128,7 @@ def send_heartbeat(settings: JobSettings) -> None:
         return
     network = _read_network_variables(settings)
     failure = _run_heartbeat(command, network)
-    # The proxy or the CA of the storage need not suit the monitoring service, and release 2.7.0 has used neither.
+    # The proxy or the CA of the storage need not suit the monitoring service.
     if failure and network and not _run_heartbeat(command, {}):
         failure = ""
     text = f"eventstore_backup_heartbeat {failure}" if failure else "sent the heartbeat"

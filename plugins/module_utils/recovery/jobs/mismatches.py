@@ -39,10 +39,10 @@ def compare_units(
         masked = [unit for unit in (timer, service) if unit in planned and found[unit].is_masked]
         if masked:
             unmask = Remedy("To run it again", Shell("", f"systemctl unmask {' '.join(masked)}"), Playbook("site"))
-            yield _report(f"the job {job} will not run: it is masked", unmask)
+            yield _report(f"the job {job} will not run: it is masked", unmask, idle=job)
         elif any(unit in planned and not found[unit].is_loaded for unit in (timer, service)):
             if job != units.RESUME or found[timer].is_loaded:  # else it is missing together with the jobs
-                yield _report(f"the job {job} will not run: it is not installed", _DEPLOY)
+                yield _report(f"the job {job} will not run: it is not installed", _DEPLOY, idle=job)
         elif timer in planned:
             yield from _compare_timer(job, timer, schedules.get(job, ""), found[timer])
         elif job != units.RESUME and (found[timer].is_active or found[timer].is_enabled):
@@ -64,7 +64,7 @@ def find_overdue(name: str, schedules: t.Mapping[str, str], data: str) -> t.Iter
             reason = "its last run has not ended" if last.get("running") else "it has missed a run"
             look = Remedy("To read its log", Shell("", f"journalctl -u {name}-{job}"))
             start = Remedy("To run it now", Shell("", f"systemctl restart {name}-{job}"))
-            yield _report(f"the job {job} is overdue: {reason}", look, start)
+            yield _report(f"the job {job} is overdue: {reason}", look, start, idle=job)
 
 
 def advise_removal(jobs: t.Iterable[str]) -> Remedy:
@@ -76,7 +76,7 @@ def advise_removal(jobs: t.Iterable[str]) -> Remedy:
 def _compare_timer(job: str, name: str, schedule: str, timer: Unit) -> t.Iterator[Problem]:
     """Yield a problem if an installed timer is stopped or disabled, has another schedule, or will not fire again."""
     if not timer.is_active:
-        yield _report(f"the job {job} will not run: its timer is stopped", _DEPLOY)
+        yield _report(f"the job {job} will not run: its timer is stopped", _DEPLOY, idle=job)
     elif not timer.is_enabled:
         yield _report(f"the job {job} will not run after the next boot: its timer is not enabled", _DEPLOY)
     elif schedule and timer.schedules and set(timer.schedules) != {schedule}:
@@ -85,7 +85,7 @@ def _compare_timer(job: str, name: str, schedule: str, timer: Unit) -> t.Iterato
         yield _report(text, _DEPLOY, look)
     elif timer.has_elapsed:
         correct = Remedy(f"After you have corrected eventstore_{job}_schedule", Playbook("site"))
-        yield _report(f"the job {job} will not run: {schedule} is no time in the future", correct)
+        yield _report(f"the job {job} will not run: {schedule} is no time in the future", correct, idle=job)
 
 
 def keep_order_of_hosts(planned: t.Mapping[str, t.Any], stored: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
@@ -109,7 +109,7 @@ def compare_settings(planned: t.Mapping[str, t.Any], stored: t.Mapping[str, t.An
 
 def report_unusable_file(path: str) -> Problem:
     """Return the problem that a file which the scheduled jobs need is missing or damaged."""
-    return _report(f"the scheduled jobs will fail: {path} is missing or corrupt", _DEPLOY)
+    return _report(f"the scheduled jobs will fail: {path} is missing or corrupt", _DEPLOY, idle=units.BACKUP)
 
 
 def report_unknown(reason: str) -> Problem:
@@ -117,6 +117,6 @@ def report_unknown(reason: str) -> Problem:
     return _report(f"it is not known whether the scheduled jobs will run: {reason}")
 
 
-def _report(text: str, *remedies: Remedy) -> Problem:
-    """Return a problem with the code job-mismatch."""
-    return Problem("job-mismatch", text, "", "", remedies)
+def _report(text: str, *remedies: Remedy, idle: str = "") -> Problem:
+    """Return a problem with the code job-mismatch. Its subject is ``idle``, the job that does not do its work now."""
+    return Problem("job-mismatch", text, "", "", remedies, subject=idle)

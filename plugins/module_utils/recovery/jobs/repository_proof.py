@@ -13,20 +13,21 @@ import typing as t
 from dataclasses import dataclass
 from pathlib import Path
 
-from ...common import server_traits
 from ...common.errors import CorruptionError, GossipError, StorageError
 from ...common.untrusted_input import make_printable
-from ...database import history_marker, move_aside
-from ...host.files import state_files
+from ...config import document
+from ...database import move_aside
+from ...host.files import locations, state_files
 from ..backup import source_node, store, trial_start
 from ..exporting import drill
 from ..exporting.stored_copy import Work
 from ..repository import node_upload, verification
+from ..repository import settings as repository_settings
 from ..repository.log_name import LogName
 from ..repository.survey import Survey
 from ..restore.stored import stored_task
 from ..restore.stored.stored_logs import LIST_BACKUPS
-from . import results
+from . import backup_proof, results
 
 if t.TYPE_CHECKING:
     from ...cluster.gossip.types import ClusterFacts
@@ -45,6 +46,76 @@ class Progress:
     def begin_download(self) -> None:
         """Record that files are read back from now on."""
         self.has_downloaded = True
+
+
+class Verified(t.NamedTuple):
+    """What the playbook has verified. ``backup``: empty if there was none. A dry run has only that name.
+
+    ``is_whole``: all of the repository has passed, which disproves the alarms of other hosts about it.
+    """
+
+    backup: str
+    summary: str = ""
+    seconds: float = 0.0
+    is_whole: bool = False
+    has_drilled: bool = False
+    warnings: t.Sequence[str] = ()
+
+
+def verify(
+    request: backup_proof.Request,
+    settings_path: str,
+    *,
+    drill_dir: str = "",
+    wanted: repository_settings.Settings | None = None,
+    check: bool,
+) -> Verified:
+    """Verify the repository for the playbook, and end a failure of this host's job that the result disproves.
+
+    ``drill_dir``: where a node is started on a copy of the latest state. ``wanted``: the inventory's settings.
+    """
+    document.require_yaml()
+    began, setup = time.monotonic(), _set_up_drill(request, drill_dir) if drill_dir else None
+    if check:
+        repository = node_upload.open_stored(settings_path, request.cluster)
+        if setup:
+            drill.require_possible(setup, repository.rclone.settings.location)
+        names = [each.backup.name for each in repository.list_backups().backups]
+        return Verified(next((name for name in reversed(names) if request.backup in (None, name)), ""))
+    progress = Progress()
+    report = run(settings_path, request.cluster, request.data, request.backup or "", setup, progress)
+    warnings = [*report.warnings, *_warn_of_other_settings(wanted, settings_path)]
+    if not report.backup:
+        return Verified("", warnings=warnings)
+    is_whole = request.backup is None
+    if is_whole and request.data:
+        results.clear_proof(request.data, has_drilled=progress.in_drill, is_here=True)
+    return Verified(report.backup, report.summarize(), time.monotonic() - began, is_whole, progress.in_drill, warnings)
+
+
+def _set_up_drill(request: backup_proof.Request, drill_dir: str) -> drill.Setup:
+    options, directory = request.software.options, Path(locations.expand(drill_dir), request.cluster)
+    setup = drill.Setup(directory, request.find_software(), request.data, request.timeout_s)
+    return setup._replace(index_dir=options.get("Index"), is_single=str(options.get("ClusterSize", 1)) == "1")
+
+
+def _warn_of_other_settings(wanted: repository_settings.Settings | None, settings_path: str) -> list[str]:
+    """Return a warning if a rebuild, which has only the inventory, would not use the settings that are verified."""
+    if wanted is None:
+        return []
+    stored = repository_settings.load(settings_path)
+    differs = {
+        repository_settings.LOCATION: wanted.location != stored.location,
+        repository_settings.REMOTES: wanted.remotes != stored.remotes,
+        repository_settings.PASSPHRASE: wanted.passphrase != stored.passphrase,
+    }
+    if not any(differs.values()):
+        return []
+    names = ", ".join(name for name in differs if differs[name])
+    return [
+        f"The inventory differs from this host in {names}. Only the host's settings are verified, but a "
+        "rebuild would use the inventory's. Correct the inventory, or deploy it if the change is intended"
+    ]
 
 
 def run(
@@ -133,22 +204,5 @@ def plan_drill(settings: JobSettings, gossip: ClusterFacts) -> drill.Setup | Non
         given["executable"], given["version"], given["options"], given.get("environment", {})
     )
     directory = Path(settings["drill_dir"], settings["cluster"]["name"])
-    setup = drill.Setup(directory, find_running(software, node["data"]), node["data"])
+    setup = drill.Setup(directory, backup_proof.find_running(software, node["data"]), node["data"])
     return setup._replace(index_dir=node.get("index"), is_single=settings["cluster"].get("cluster_size") == 1)
-
-
-def find_running(software: trial_start.Software, data: str) -> trial_start.Software:
-    """Return the version that the node in ``data`` runs, if it is installed beside the given one.
-
-    Before an upgrade, the inventory is ahead of the node. After it, the settings of the jobs are behind.
-    """
-    mark = history_marker.read_mark(data) if data else None
-    if not (mark and mark.version) or mark.version == software.version:
-        return software
-    home = Path(software.executable).parent.parent / mark.version
-    if not home.is_dir():
-        return software
-    executable = home / Path(software.executable).name
-    if not executable.exists():
-        executable = home / server_traits.traits(mark.version).executable
-    return software._replace(executable=str(executable), version=mark.version)

@@ -142,9 +142,11 @@ def note_cancellation(data: str, job: str, before: t.Mapping[str, t.Any] | None 
     ``before``: the result from before the stop, which a running job replaces with its interruption.
     """
     last = read_results(data).get(job, {})
+    was_killed = False
     if before and last.get("code") == INTERRUPTED:
         last = dict(before)
-    if last.get("code", "") in ("", INTERRUPTED):
+        was_killed = not (last.get("stopped") or last.get("is_waiting"))
+    if not last.get("code") or (last["code"] == INTERRUPTED and not was_killed):
         last = {"code": "", "text": "stopped by a playbook"}
     last.pop("running", None)
     _store_result(data, {**last, "job": job, "stopped": True})

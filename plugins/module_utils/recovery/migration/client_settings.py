@@ -8,6 +8,7 @@ import os
 import typing as t
 from pathlib import Path
 
+from ...common.dry_runs import read_only
 from ...config import settings
 from ...config.certificates.checks import is_valid_for
 from ...config.certificates.sets import Certificates
@@ -51,12 +52,14 @@ def find_plugin_port(found: settings.Settings) -> int | None:
     return CLIENT_TCP_PORT
 
 
+@read_only
 def read_plugin_port(config: str, software: Software) -> int | None:
     """Do as ``find_plugin_port``, with the files of a node on this host."""
     home = os.path.dirname(software.executable)
     return find_plugin_port(settings.read_settings(software.version, config, software.environment, home=home))
 
 
+@read_only
 def lacks_name(certificate: str, name: str) -> bool:
     """Tell whether a certificate file of this host is known not to cover a name. Only PEM can be read."""
     try:

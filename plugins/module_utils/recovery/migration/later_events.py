@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Counts the events that clients have written to an old node since the switch. It only reads, also on Windows."""
+"""Finds where an old log leaves the copy of the switch, and counts its later events. It only reads, also on Windows."""
 
 from __future__ import annotations
 
 import typing as t
 
 from ...common import meter
+from ...common.dry_runs import read_only
 from ...common.errors import FormatError
 from ...database import emptiness
 from ...database.identity import HEADER_BYTES
@@ -24,6 +25,7 @@ class Fork(t.NamedTuple):
     epochs: t.Mapping[int, str]
 
 
+@read_only
 def count(files: Files, fork: Fork) -> int | None:
     """Return how many events of clients this log has that the copy lacks; None if that cannot be told."""
     try:
@@ -37,12 +39,35 @@ def count(files: Files, fork: Fork) -> int | None:
         return None
 
 
+@read_only
+def find_shared_end(files: Files, fork: Fork) -> int | None:
+    """Return how far this log has the epochs of the copy; None if that cannot be told."""
+    try:
+        epoch, end = _find_shared_epoch(files, read_listing(files), fork)
+    except (FormatError, OSError):
+        return None
+    return min(end, fork.position, *(position for position in fork.epochs if position > epoch))
+
+
 def _is_of_client(record: records.Record) -> bool:
     return bool(record.flags & (records.DATA | records.DELETES)) and emptiness.is_of_client(record)
 
 
 def _find_own_start(files: Files, log: Listing, fork: Fork) -> int:
-    """Return where the log leaves the copy. That is before the fork if the host was reset to an earlier snapshot."""
+    """Return where the log leaves the copy. That is before the fork if the host was reset to an earlier snapshot.
+
+    Example: the copy ends at 900, and has epochs at 0 and 500.
+
+    - The old cluster has written on to 1200. It has the copy's last epoch, so its own records begin at 900.
+    - It was reset to a snapshot that ends at 700, and has begun a new epoch there. Its own records begin at 700.
+    - The snapshot ends at 300. Only the epoch at 0 is shared, and the log leaves the copy with its new epoch at 300.
+    """
+    epoch, end = _find_shared_epoch(files, log, fork)
+    return min(end, fork.position) if epoch == max(fork.epochs) else end
+
+
+def _find_shared_epoch(files: Files, log: Listing, fork: Fork) -> tuple[int, int]:
+    """Return where the last epoch that the copy has too begins and ends in this log."""
     start, position = log.end, log.epoch
     while 0 <= position < start:
         record = None
@@ -50,7 +75,7 @@ def _find_own_start(files: Files, log: Listing, fork: Fork) -> int:
             record = next(_walk(files, log, position, _EPOCH_BYTES), None)
         epoch = records.parse_epoch(record) if record else None  # a scavenge moves it, and leaves only its position
         if position in fork.epochs and (epoch is None or epoch.id == fork.epochs[position]):
-            return min(start, fork.position) if position == max(fork.epochs) else start
+            return position, start
         if epoch is None:
             break
         start, position = position, epoch.previous

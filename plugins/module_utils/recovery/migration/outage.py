@@ -22,7 +22,7 @@ from ...host import activity
 from ...host.coordination import ModuleFailed
 from ...service.running.readiness import explain_opening
 from ...service.starting.holds import MIGRATE
-from . import applications, decision, failure_report, listing, record, refusals, situation, step_notes
+from . import applications, decision, failure_report, listing, old_logs, record, refusals, situation, step_notes
 from .copying import Copier
 from .hosts import NEW, OLD, Node, Request, Source, SourceChanged
 from .later_events import Fork
@@ -49,10 +49,13 @@ class Outage(SharedWork):
         for node in self._own:
             with self._hosts.open_source(node) as source:
                 try:
-                    self._remember(step_notes.END.of(node.name), source.list_log().end)
+                    log = source.list_log()
                 except SourceChanged as error:
                     text = f"the log in {node.db} cannot be read: {error.problem}"
                     self._remember(step_notes.UNREADABLE.of(self._host), Problem("cannot-start", text, "", self._host))
+                    continue
+                shared = old_logs.find_shared_end(self._hosts, self._now, source) if self._now.fork else None
+                self._remember(step_notes.OLD_LOG.of(node.name), old_logs.OldLog(log, shared))
         return False
 
     def try_old(self) -> bool:
@@ -74,6 +77,8 @@ class Outage(SharedWork):
         for node in now.old.nodes:
             with self._hosts.open_source(node) as source:
                 self._count_later_events(node, source)
+                if self._may_hide_events(node, source):
+                    self._remember(step_notes.COUNT.of(node.name), None)
         if "conclude" not in self._steps:
             self._report_old_events()
         return False
@@ -86,6 +91,12 @@ class Outage(SharedWork):
                 count = None if source.list_log().end > self._now.fork else 0
         self._remember(step_notes.COUNT.of(node.name), count)
 
+    def _may_hide_events(self, node: Node, source: Source) -> bool:
+        """Tell whether a log without later events may have others in the place of those that were copied."""
+        if self._recall(step_notes.COUNT.of(node.name)) != 0 or not decision.may_old_have_run(self._now):
+            return False
+        return old_logs.find_shared_end(self._hosts, self._now, source) is None
+
     def _report_old_events(self) -> None:
         now = self._now
         if (count := refusals.count_old_events(now, self._recall_counts())) != 0:
@@ -96,15 +107,8 @@ class Outage(SharedWork):
 
     def approve(self) -> bool:
         problems = self._check_startable() if {"try_new", "try_old"} & set(self._steps) else []
-        if "read_old" in self._steps:
-            found = [self._recall(step_notes.END.of(name)) for name in self._old]
-            ends = [end for end in found if end is not None]
-            problems += refusals.check_old_logs(self._now, ends, self._wish)
-            if (end := refusals.find_certain_end(self._now, ends)) < self._now.fork:
-                self._report(
-                    f"The old log may end at position {end}, and the switch copied it up to {self._now.fork}. The rest "
-                    "was never acknowledged, unless old hosts have lost data since. In that case, keep the new data."
-                )
+        if "read_old" in self._steps and self._now.fork:
+            problems += self._check_old_logs()
         if "count" in self._steps:
             problems += refusals.check_old_abandoned(self._now, self._recall_counts(), self._wish)
         if problems:
@@ -113,6 +117,16 @@ class Outage(SharedWork):
             for line in refusals.warn_of_way_back(self._now):
                 self._hosts.show(line)
         return False
+
+    def _check_old_logs(self) -> list[Problem]:
+        now = self._now
+        logs = {name: log for name in self._old if (log := self._recall(step_notes.OLD_LOG.of(name)))}
+        end = old_logs.find_certain_end(now.old, logs)
+        if end is not None and end < now.fork:
+            line = f"The old log may end at position {end}, and the switch copied it up to {now.fork}."
+            is_harmless = now.acknowledged is not None and end >= now.acknowledged
+            self._report(f"{line} {'The rest was never acknowledged' if is_harmless else 'Keep the new data'}.")
+        return list(refusals.check_old_logs(now, end, self._wish))
 
     # -- the switch ----------------------------------------------------------------------------------------------------
 
@@ -165,10 +179,12 @@ class Outage(SharedWork):
     def _find_outage_start(self) -> float:
         return self._progress.find_outage_start() or time.time()
 
+    def _recall_logs(self) -> dict[str, Listing]:
+        return {name: log for name in self._old if (log := self._recall(step_notes.LOG.of(name)))}
+
     def _choose_log(self) -> tuple[Node, Listing]:
         """Return the log that an election would choose. Any majority has one with every acknowledged event."""
-        stored = {name: self._recall(step_notes.LOG.of(name)) for name in self._old}
-        logs = {name: log for name, log in stored.items() if log}
+        logs = self._recall_logs()
         if len(logs) < self._now.old.enough:
             raise ServiceError(
                 f"only {len(logs)} old logs can be read, and {self._now.old.enough} are needed to have every event",
@@ -216,16 +232,16 @@ class Outage(SharedWork):
 
     def start(self) -> bool:
         if "complete" in self._steps:
+            end = self._find_old_end()
+            acknowledged = old_logs.find_acknowledged_end(self._now.old, self._recall_logs(), end)
             for node in self._own:
-                self._call(self._hosts.locate(node).seal, self._find_old_end(), self._find_outage_start())
+                self._call(self._hosts.locate(node).seal, end, self._find_outage_start(), acknowledged)
             return self._start_services()
         if self._host in self._now.empty:  # it must not vote before the others have a leader
             return False
         phase = record.FINISHED if self._now.has_finished else record.STARTED
         for node in self._own:  # all copies were proved before the first one was sealed
             known = self._now.usage[node.name].record
-            if known and known.fork is not None and not self._now.has_finished and self._is_down():
-                self._call(self._hosts.locate(node).remove_stream_filter)
             if known and known.phase not in (record.STARTED, record.FINISHED):
                 self._call(self._hosts.locate(node).reopen, phase, self._now.fork, self._find_outage_start())
         return self.release()

@@ -31,6 +31,7 @@ class Record(t.NamedTuple):
     ``stopped_at``: the Unix time at which the outage began; 0 once the switch has finished.
     ``fork``: where the old log ended, once the node may have run. ``database``: the ID of that log.
     ``index_limit``: how far the index can reach, even if its last build was interrupted.
+    ``acknowledged``: no write beyond this position had reached an old majority at the switch; None if that is unknown.
     """
 
     phase: str
@@ -43,6 +44,7 @@ class Record(t.NamedTuple):
     fork: int | None = None
     database: str = ""
     index_limit: int = 0
+    acknowledged: int | None = None
 
 
 def read(config: str) -> Record | None:

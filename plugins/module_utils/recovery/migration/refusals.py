@@ -26,8 +26,6 @@ from .situation import (
     Wish,
 )
 
-UNACKNOWLEDGED_BYTES = 16 * 1024 * 1024
-
 
 def check_can_be_stopped(now: Situation, wish: Wish) -> t.Iterator[Problem]:
     """Refuse to leave a cluster unless enough of its nodes can be held, or the others are given up for good.
@@ -217,23 +215,32 @@ def check_old_abandoned(now: Situation, counts: t.Mapping[str, int | None], wish
     yield Problem(OLD_EVENTS, describe_events(count, now.old, now.new), "No data were changed", remedies=remedies)
 
 
-def find_certain_end(now: Situation, ends: t.Sequence[int]) -> int:
-    """Return how far the old log reaches even if the nodes that are furthest behind elect the leader."""
-    return max(sorted(ends)[: now.old.enough], default=now.fork)
+def check_old_logs(now: Situation, end: int | None, wish: Wish) -> t.Iterator[Problem]:
+    """Refuse to return to logs that may lack acknowledged events. ``end``: how far they are certain to reach."""
+    needed = now.fork if now.acknowledged is None else now.acknowledged
+    if HAS_EVENTS in wish.accepted or (end is not None and end >= needed):
+        return
+    if end is None:
+        text = f"the logs of {now.old.name} differ from the copy on {now.new.name}, or cannot be compared with it"
+    else:
+        text = f"the log of {now.old.name} is complete only up to position {end}, but it reached {needed} at the switch"
+    hint = f"{UNCHANGED}. If old hosts were reset to a snapshot, put back the data that they had at the switch"
+    if end is not None and now.acknowledged is None:
+        hint += ". Otherwise the rest was never acknowledged, which the release that made the switch did not record"
+    again = Again({ACCEPT: join_list([*wish.accepted, HAS_EVENTS])}, without="stop_cluster")
+    remedy = Remedy(f"Or back up {now.new.name}, and go back", again, discards="the events that the old logs lack")
+    yield Problem(HAS_EVENTS, text, hint, remedies=[remedy])
 
 
-def check_old_logs(now: Situation, ends: t.Sequence[int], wish: Wish) -> t.Iterator[Problem]:
-    """Refuse to return to logs that are shorter than at the switch, as those of an earlier snapshot are."""
-    is_whole = len(ends) >= now.old.voters
-    # The longest log, which was copied, may be out of reach now. It can end with writes that were not acknowledged.
-    allowed = 0 if is_whole else UNACKNOWLEDGED_BYTES
-    end = find_certain_end(now, ends)
-    is_short = max(ends, default=end) + allowed < now.fork or end + UNACKNOWLEDGED_BYTES < now.fork
-    if is_short and HAS_EVENTS not in wish.accepted:
-        text = f"the log of {now.old.name} ends at position {end}, but it reached {now.fork} at the switch"
-        again = Again({ACCEPT: join_list([*wish.accepted, HAS_EVENTS])}, without="stop_cluster")
-        remedy = Remedy(f"Or back up {now.new.name}, and go back", again, discards="the events in between")
-        yield Problem(HAS_EVENTS, text, f"{UNCHANGED}. Put back the data of that time", remedies=[remedy])
+def check_recorded(now: Situation, wish: Wish) -> t.Iterator[Problem]:
+    """Refuse to return if no new host tells where the old log ended at the switch."""
+    if now.records or HAS_EVENTS in wish.accepted:
+        return
+    text = f"no host of {now.new.name} has the record of the switch, so the logs of {now.old.name} cannot be checked"
+    hint = f"{UNCHANGED}. If old hosts were reset to a snapshot, put back the data that they had at the switch"
+    again = Again({ACCEPT: join_list([*wish.accepted, HAS_EVENTS])})
+    remedy = Remedy("To go back to the logs as they are", again, discards="any events that the old logs lack")
+    yield Problem(HAS_EVENTS, text, hint, remedies=[remedy])
 
 
 def warn_of_way_back(now: Situation) -> list[str]:

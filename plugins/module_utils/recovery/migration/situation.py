@@ -171,6 +171,12 @@ class Situation(t.NamedTuple):
         return max((each.fork or 0 for each in self.records), default=0)
 
     @property
+    def acknowledged(self) -> int | None:
+        """How far the old cluster can have acknowledged its log at the switch. Releases up to 2.12.0 do not tell."""
+        found = [each.acknowledged for each in self.records if each.fork == self.fork]
+        return max((position for position in found if position is not None), default=None)
+
+    @property
     def has_finished(self) -> bool:
         """Whether the switch has finished once, even if a return has begun since."""
         return self.phase == record.FINISHED or any(each.fork and not each.stopped_at for each in self.records)

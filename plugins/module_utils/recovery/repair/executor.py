@@ -29,7 +29,7 @@ from ...database.move_aside import DB, INDEX, DataDirectories
 from ...host.files import atomic
 from ..backup import node_copy
 from ..restore.staging import pieces
-from .planner import SCAVENGE_STATE, STREAM_FILTER_DIRECTORY, refuse
+from .planner import SCAVENGE_STATE, refuse
 from .types import Plan, Safety, list_chunk_numbers
 
 PURPOSE = "repair"
@@ -154,7 +154,7 @@ def apply(staged: exchange.Exchange, plan: Plan, *, has_archive: bool) -> None:
         if plan.cut is not None:
             leaving |= _stage_cut(found, plan, staging, end)
         if has_wrong_index:
-            leaving.add(STREAM_FILTER_DIRECTORY)
+            leaving.add(exchange.STREAM_FILTER)
         if plan.rebuilds_index or has_wrong_index or not _stage_rewound_index(found, staging, end, leaving):
             leaving |= {FileKey(INDEX, name) for name in os.listdir(index) if data_directory.INDEX_FILE.fullmatch(name)}
         for name, position in _list_checkpoint_resets(found, end).items():
@@ -235,7 +235,8 @@ def _stage_cut(found: Survey, plan: Plan, staging: DataDirectories, end: int) ->
             _stage_last_chunk(found.db, file, staging[DB] / file.name, end, has_replacement=is_replaced)
     leaving = _list_chunk_keys(found.db, lambda number: number > kept)
     if plan.safety == Safety.CONFIRMED:  # other events will get these positions
-        leaving |= {SCAVENGE_STATE, *(FileKey(DB, path.name) for path in found.db.glob("kurrent.ddb*"))}
+        leaving |= {SCAVENGE_STATE, exchange.STREAM_FILTER}
+        leaving |= {FileKey(DB, path.name) for path in found.db.glob("kurrent.ddb*")}
     return leaving
 
 

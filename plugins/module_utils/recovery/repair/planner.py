@@ -9,7 +9,7 @@ import typing as t
 from ...common import data_files
 from ...common.errors import Again, Playbook, Problem, Remedy, ServiceError
 from ...common.explanations import explain
-from ...database import chunk_files
+from ...database import chunk_files, exchange
 from ...database.chunk_files import UNKNOWN, Chunk
 from ...database.file_key import FileKey
 from ...database.findings import Finding, Kind
@@ -19,7 +19,7 @@ from ...service.starting.conditions import advise_refill, report_corrupt_leader
 from . import donors
 from .types import Action, Copy, Plan, Safety, Step, Transfer
 
-SCAVENGE_STATE, STREAM_FILTER_DIRECTORY = FileKey(INDEX, "scavenging"), FileKey(INDEX, "stream-existence")
+SCAVENGE_STATE = FileKey(INDEX, "scavenging")
 # A repair takes whole chunks from backups. A later chunk is only in the segments, which latest includes and a name not.
 _RESTORE = Remedy(
     "If no node has intact data, restore the latest backup, which includes any continuous backup. Stop the clients "
@@ -321,7 +321,7 @@ def _plan_index_file(plan: Plan, own: Copy, file: IndexFile, others: t.Sequence[
         return
     key = FileKey(INDEX, file.name)
     if file.name == STREAM_FILTER:
-        plan.leaving.append(STREAM_FILTER_DIRECTORY)
+        plan.leaving.append(exchange.STREAM_FILTER)
         plan.steps.append(Step(fault, Action.REBUILD_FILTER))
         return
     if len(digests) == 1 and (not file.is_filter or file.digest not in digests):

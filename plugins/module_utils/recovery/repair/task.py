@@ -10,7 +10,9 @@ import typing as t
 from dataclasses import dataclass
 from pathlib import Path
 
+from ...common.dry_runs import read_only
 from ...common.errors import SEE_STATUS, EventStoreError, ServiceError, is_damage
+from ...config import document
 from ...database import data_directory, exchange
 from ...database.disk import LOCAL
 from ...database.move_aside import DB, DataDirectories, locate_data_directories
@@ -68,6 +70,7 @@ class CorruptNode:
 
     def examine(self, *, is_urgent: bool, check: bool) -> Examined:
         """Finish an interrupted repair, verify the node's files, and store what was found."""
+        document.require_yaml()
         db = self._data[DB]
         with self._blame_disk():
             if db.is_dir():
@@ -120,6 +123,7 @@ class CorruptNode:
             return originals or [str(staged.aside[DB])]
 
 
+@read_only
 def offer_copies(
     own: Copy, host: str, nodes: t.Sequence[t.Any], backups: str, cluster: str, *, compares: bool
 ) -> tuple[list[Copy], list[str]]:

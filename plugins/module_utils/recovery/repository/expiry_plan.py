@@ -68,6 +68,11 @@ def plan_expiry(
     """Return the backups and segments that may be deleted: none if a manifest is unknown.
 
     ``given_up``: the backups of a rehearsal, by a claim. They stay, and neither keep nor replace anything.
+
+    Example: the backups of Monday to Friday end at the positions 100, 200, 300, 400 and 500, and ``keep_days`` is 2.
+    Going back from Friday, Wednesday's is the first that is old enough, and becomes a base. The backups of Monday and
+    Tuesday may go, and so may the segments that end before 300. If Wednesday's is corrupt, Tuesday's becomes the base
+    and is listed as overdue. Only Monday's may then go, and the segments that end before 200.
     """
     plan = Plan([], [], [])
     if inventory.unreadable or inventory.vanished:

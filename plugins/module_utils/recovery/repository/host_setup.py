@@ -11,6 +11,7 @@ import typing as t
 from dataclasses import replace
 from pathlib import Path
 
+from ...common.dry_runs import read_only
 from ...common.errors import Playbook, Remedy, StorageError, end_sentence
 from ...host.files import atomic
 from ..backup import mounts
@@ -21,7 +22,7 @@ _MODE = 0o600
 
 
 class SetupPermissions(t.NamedTuple):
-    """What the action plugin permits, and what it knows of the other hosts.
+    """What the controller permits, and what it knows of the other hosts.
 
     ``creates``: begin a repository if there is none. ``forgets``: give up the one that this host has used if it is not
     there. ``seen_by``: a host that has found the repository in this run. ``is_locked``: no other host is
@@ -35,23 +36,35 @@ class SetupPermissions(t.NamedTuple):
     original: str = ""
 
 
-def check_first(wanted: Settings, cluster: str, path: Path, leave: SetupPermissions) -> dict[str, t.Any]:
+class Outcome(t.NamedTuple):
+    """What a host has found and done. With neither ``id`` nor ``is_missing``, the storage has not answered.
+
+    ``is_missing``: there is no repository yet, and the host has begun none. ``lines``: what the repository has.
+    """
+
+    is_changed: bool = False
+    id: str | None = None
+    is_missing: bool = False
+    warnings: t.Sequence[str] = ()
+    diff: dict[str, str] | None = None
+    lines: t.Sequence[str] = ()
+
+
+def check_first(wanted: Settings, cluster: str, path: Path, leave: SetupPermissions) -> None:
     """Before a play's first change, raise what ``set_up`` would. The storage is asked only about new settings."""
-    if _is_stored(wanted, _load_if_usable(path)):
+    if _is_stored(wanted, load_if_usable(path)):
         rclone_setup.require_version(str(rclone.find_program()))
     else:
         set_up(wanted, cluster, path, leave, check=True)
-    return {"changed": False}
 
 
-def set_up(wanted: Settings, cluster: str, path: Path, leave: SetupPermissions, *, check: bool) -> dict[str, t.Any]:
-    """Store the repository's settings on this host and test its access; return the result of es_repository.
+def set_up(wanted: Settings, cluster: str, path: Path, leave: SetupPermissions, *, check: bool) -> Outcome:
+    """Test this host's access to the repository, and store its settings, which only root can read.
 
-    The key ``needs`` asks the caller for permission to create the repository.
-
-    An outage only causes a warning if the host has these settings already, so that it cannot block other work.
+    An outage only causes a warning if the host has these settings already, so that it cannot block other work. So
+    does a repository that is gone or was replaced, or that can only be read, which is enough for a restore.
     """
-    stored = _load_if_usable(path)
+    stored = load_if_usable(path)
     rclone_setup.require_version(str(rclone.find_program()))
     warnings = rclone_setup.review_remotes(wanted, stored)
     if stored and not leave.forgets and stored.location == wanted.location:  # also with a new key for the storage
@@ -67,21 +80,18 @@ def set_up(wanted: Settings, cluster: str, path: Path, leave: SetupPermissions, 
             error.hint = " ".join(map(end_sentence, filter(None, [error.hint, *warnings])))
         raise
     if found is None:
-        if not check:
-            return {"changed": False, "needs": "repository"}
-        return {"changed": True, "id": None, **({"warnings": warnings} if warnings else {})}
-    warnings += _warn_of_move(stored, wanted, cluster, found.get("id"))
-    if "id" in found:
-        wanted = replace(wanted, ids={cluster: found["id"] or wanted.ids.get(cluster, "")})
+        return Outcome(is_changed=True, is_missing=True, warnings=warnings) if check else Outcome(is_missing=True)
+    warnings += _warn_of_move(stored, wanted, cluster, found.id)
+    if found.id is not None:
+        wanted = replace(wanted, ids={cluster: found.id or wanted.ids.get(cluster, "")})
     elif stored and not of_clone:  # an environment that could not be tested must not replace that of the jobs
         wanted = stored
     if not given.environment:
         warnings += _warn_of_environment(stored.environment if stored else {}, wanted.environment)
-    if warnings:
-        found["warnings"] = [*found.get("warnings", ()), *warnings]
+    found = found._replace(warnings=[*found.warnings, *warnings])
     if stored and (stored.to_text(), path.stat().st_mode & 0o777) == (wanted.to_text(), _MODE):
-        return {"changed": False, **found}
-    return {"changed": True, "diff": _store(wanted, path, check=check), **found}
+        return found
+    return found._replace(is_changed=True, diff=_store(wanted, path, check=check))
 
 
 def _is_stored(given: Settings, stored: Settings | None) -> bool:
@@ -100,7 +110,7 @@ def _warn_of_environment(former: t.Mapping[str, str], chosen: t.Mapping[str, str
 
 def _try_original(
     wanted: Settings, cluster: str, leave: SetupPermissions, *, is_stored: bool, check: bool
-) -> dict[str, t.Any] | None:
+) -> Outcome | None:
     """Return a warning for a clone that can read its original's repository, but cannot begin one; otherwise None."""
     if leave.original in ("", cluster) or cluster in wanted.ids or leave.creates:
         return None
@@ -116,7 +126,7 @@ def _try_original(
     if is_writable:
         return None
     problem = f"Backups of {cluster} cannot be uploaded, because {own.location} cannot be written"
-    return {"warnings": [f"{problem}. The repository of {leave.original} can be read, which is enough for a clone"]}
+    return Outcome(warnings=[f"{problem}. The repository of {leave.original} can be read, which is enough for a clone"])
 
 
 def _warn_of_move(stored: Settings | None, wanted: Settings, cluster: str, found_id: str | None) -> t.Iterator[str]:
@@ -127,7 +137,7 @@ def _warn_of_move(stored: Settings | None, wanted: Settings, cluster: str, found
 
 def _try_repository(
     wanted: Settings, cluster: str, leave: SetupPermissions, stored: Settings | None, *, is_stored: bool, check: bool
-) -> dict[str, t.Any] | None:
+) -> Outcome | None:
     """Test the access to the repository, and return its ID and any warning; None if it does not exist yet.
 
     If the storage is only out of reach, return just a warning. A dry run tests only reading.
@@ -149,8 +159,8 @@ def _try_repository(
     except StorageError as error:
         if not is_stored or leave.forgets:
             raise
-        return {"warnings": [f"Backups cannot be uploaded now. {error}"]}
-    return {"id": repository.id, "warnings": warnings} if warnings else {"id": repository.id}
+        return Outcome(warnings=[f"Backups cannot be uploaded now. {error}"])
+    return Outcome(id=repository.id, warnings=warnings)
 
 
 def _require_outside_repository(files: rclone.Rclone) -> None:
@@ -169,39 +179,40 @@ def _require_outside_repository(files: rclone.Rclone) -> None:
     )
 
 
-def remove(path: Path, *, check: bool) -> dict[str, t.Any]:
-    """Delete the host's settings, which have the passphrase, and return the result. The repository stays."""
+def remove(path: Path, *, check: bool) -> bool:
+    """Delete the host's settings, which have the passphrase, and tell whether it had any. The repository stays."""
     exists = os.path.lexists(path)
     if not check and path.parent.is_dir():
         atomic.clear(path)  # a killed run can have left a copy
         atomic.remove(path)
-    return {"changed": exists}
+    return exists
 
 
-def recall(location: str, cluster: str, path: Path) -> dict[str, t.Any]:
-    """Return the ID of the repository that this host has used at a location, which is None if there was none.
+@read_only
+def recall(location: str, cluster: str, path: Path) -> str | None:
+    """Return the ID of the repository that this host has used at a location; None if there was none.
 
     Raise StorageError if its settings are corrupt.
     """
     stored = load(str(path)) if os.path.lexists(path) else None
-    return {"changed": False, "id": stored.ids.get(cluster) if stored and stored.location == location else None}
+    return stored.ids.get(cluster) if stored and stored.location == location else None
 
 
-def require_unused(wanted: Settings, cluster: str, host: str, recalled: t.Mapping[str, t.Any]) -> None:
-    """Raise StorageError unless another host is known to have used no repository where this one finds none.
-
-    ``recalled``: the result of ``recall`` on that host, or its failure.
-    """
-    if "id" not in recalled:
-        raise StorageError(
-            f"this host finds no repository, and {host} cannot say whether it has used one: {recalled.get('msg')}",
-            where=wanted.location,
-            codes=[STORAGE],
-            remedies=[Remedy("To begin one anyway", Playbook("site", {NEW_REPOSITORY: cluster}))],
-        )
-    if recalled["id"] is not None:
-        problem = f"{host} has used the repository {recalled['id'] or 'there'}, but this host finds none"
+def require_unused(wanted: Settings, cluster: str, host: str, recalled: str | None) -> None:
+    """Raise StorageError if another host has ``recalled`` a repository where this one finds none."""
+    if recalled is not None:
+        problem = f"{host} has used the repository {recalled or 'there'}, but this host finds none"
         raise storage.report_lost(problem, wanted.location, cluster)
+
+
+def report_silent(wanted: Settings, cluster: str, host: str, reason: str) -> StorageError:
+    """Return the error for a host that finds no repository, and cannot ask another one whether there was any."""
+    return StorageError(
+        f"this host finds no repository, and {host} cannot say whether it has used one: {reason}",
+        where=wanted.location,
+        codes=[STORAGE],
+        remedies=[Remedy("To begin one anyway", Playbook("site", {NEW_REPOSITORY: cluster}))],
+    )
 
 
 def report_unshared(wanted: Settings, finding: str) -> StorageError:
@@ -225,7 +236,7 @@ def report_unasked(wanted: Settings, cluster: str, hosts: t.Iterable[str]) -> St
     )
 
 
-def _load_if_usable(path: Path) -> Settings | None:
+def load_if_usable(path: Path) -> Settings | None:
     """Return the settings that the host has; None if they are missing or damaged, so that they are written anew."""
     try:
         return load(str(path))

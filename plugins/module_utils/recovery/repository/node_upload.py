@@ -13,6 +13,7 @@ from pathlib import Path
 from ...common import explanations
 from ...common.data_files import HEAD_BYTES
 from ...common.errors import ConfigError, FormatError, ServiceError
+from ...common.times import format_stamp
 from ...common.wait import wait_until
 from ...database import (
     backup_manifest,
@@ -211,7 +212,7 @@ def _describe_place(repository: storage.Repository, backup: backup_manifest.Back
 
 def _format_present(later_s: int = 0) -> str:
     """Return the present time as it begins the name of a backup."""
-    return time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(time.time() + later_s))
+    return format_stamp(time.time() + later_s)
 
 
 def _choose_free_time(repository: storage.Repository, node: str) -> str:

@@ -43,6 +43,12 @@ class Supplied(t.TypedDict):
     src: str
 
 
+class Missing(t.NamedTuple):
+    """The host lacks rclone, which the controller has to provide. ``doubt``: a sentence, if that may fail."""
+
+    doubt: str = ""
+
+
 def unpack(path: str, checksum: str, directory: Path) -> Supplied:
     """On the controller, check the operator's archive, and unpack it into an empty directory."""
     archive.check_checksum(path, checksum)
@@ -58,10 +64,10 @@ def unpack(path: str, checksum: str, directory: Path) -> Supplied:
     return Supplied(checksum=archive.compute_checksum(str(directory / "rclone")), head=head.hex(), src="")
 
 
-def provide(supplied: Supplied | None, *, check: bool) -> dict[str, t.Any] | None:
+def provide(supplied: Supplied | None, *, check: bool) -> Missing | None:
     """Install a supplied rclone that has been transferred, and return None if the host then has the right one.
 
-    Otherwise return the result of es_repository. Raise StorageError if the one that it would get cannot be used.
+    Raise StorageError if the one that it would get cannot be used.
     """
     doubt = ""
     if supplied and not installed.is_installed(rclone.LOCAL_PROGRAM, supplied["checksum"]):
@@ -74,15 +80,13 @@ def provide(supplied: Supplied | None, *, check: bool) -> dict[str, t.Any] | Non
     elif rclone.find_program():
         return None
     elif (version := _find_package_version()) is None:
-        doubt = "The version of its package is unknown. "
+        doubt = "The version of its package is unknown."
     elif version:
         _require_recent(version, "the distribution's package")
     else:
         problem = "rclone is not installed, and the host's package sources do not offer it or cannot be reached"
         raise StorageError(problem, hint=SUPPLY, codes=[STORAGE])
-    if not check:
-        return {"changed": False, "needs": "rclone"}
-    return {"changed": True, "warnings": [f"rclone would be installed. {doubt}The repository cannot be tested before"]}
+    return Missing(doubt)
 
 
 def _require_installable(supplied: Supplied) -> None:

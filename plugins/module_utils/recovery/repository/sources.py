@@ -5,11 +5,13 @@
 from __future__ import annotations
 
 from ...common import explanations
+from ...common.dry_runs import read_only
 from ...common.errors import EventStoreError
 from . import settings, storage
 from .rclone import Rclone
 
 
+@read_only
 def list_stored_names(settings_path: str, cluster: str) -> list[str]:
     """List the backups in the repository, for the choice of the node. An outage must not prevent a local backup."""
     try:

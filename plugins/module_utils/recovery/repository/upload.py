@@ -335,7 +335,12 @@ def begin_upload(repository: Repository, node: str) -> t.Iterator[Upload]:
 
 
 def begin_manifest(backup: Backup, files: t.Mapping[str, Content], db: Path) -> manifest.Manifest:
-    """Return the manifest of a backup with these files. Its last epoch is read from the log in ``db``."""
+    """Return the manifest of a backup with these files. Its last epoch is read from the log in ``db``.
+
+    Example: a log has epochs at 0 (Monday), 400 (Tuesday, just after a restore) and 700 (Wednesday). The backup ends at
+    900, with a record of Thursday. The manifest names the epoch at 700, so that the segments which continue the backup
+    can be found. Its times are ``created`` Monday, ``restored`` Tuesday, ``elected`` Wednesday and ``ended`` Thursday.
+    """
     new = manifest.Manifest(copy.copy(backup), {path: content.stored for path, content in files.items()})
     new.backup.files = {path: content.file for path, content in files.items()}
     new.backup.is_checked = True

@@ -30,6 +30,7 @@ class ManagerControl(Control):
             check_mode=request.check_mode,
             enabled=request.enabled,
             is_rehearsal=request.is_rehearsal,
+            survey=request.make_survey(),
         )
         self._found, self._request = found, request
 

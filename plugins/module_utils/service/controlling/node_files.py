@@ -10,6 +10,7 @@ from dataclasses import replace
 from ...database import history_marker
 from ...database.index_directory import check_index
 from ..running import data
+from ..running.neighbours import Neighbours
 from ..starting import admission
 from ..starting.conditions import StartReason
 from ..units import foreign_services
@@ -18,6 +19,8 @@ if t.TYPE_CHECKING:
     from ..running.processes import ServiceProcesses
     from ..starting.conditions import Node
     from ..starting.place import Place
+    from ..starting.survey import Question
+    from ..stopping.peers import ClusterClient
 
 
 class LinuxNodeFiles:
@@ -38,6 +41,15 @@ class LinuxNodeFiles:
 
     def list_planned(self) -> t.Sequence[Place]:
         return self._running.list_planned_nodes()
+
+    def find_peers(self) -> ClusterClient | None:
+        return self._describe_neighbours().find_peers()
+
+    def pose_question(self, seeds: t.Sequence[str]) -> Question:
+        return self._describe_neighbours().pose_question(seeds)
+
+    def _describe_neighbours(self) -> Neighbours:
+        return Neighbours(self._running.places(), self._running.effective if self.keeps_down else None)
 
     def _verify(self, node: Node) -> Node:
         from ..running import diagnosis  # rarely used

@@ -95,26 +95,23 @@ def find_peer(conflict: Conflict, others: t.Iterable[Verdict]) -> Verdict | None
     return next((other for other in others if set(conflict["keys"]) & set(other["keys"])), None)
 
 
-def check_reload(verdict: Verdict, willing: t.Sequence[Verdict], failed: t.Sequence[Verdict], coming: int) -> None:
+def check_reload(verdict: Verdict, willing: t.Sequence[Verdict], failed: t.Sequence[Verdict]) -> None:
     """Raise ServiceError unless every peer that the reload would lose is reloaded too, with files that fit.
 
-    ``willing``, ``failed``: of the task's other hosts. ``coming``: how many more wait for a fork or a batch.
+    ``willing``, ``failed``: of the task's other hosts. One that has not begun the task may never run it.
     """
     if verdict["fault"]:
         raise _fail(verdict, f"not reloaded: {verdict['fault']}", _STILL_THERE)
-    left, unseen = [], []
+    left = []
     for conflict in list_new_conflicts(verdict):
         peer = find_peer(conflict, [*willing, *failed])
-        if not peer:
-            unseen.append(conflict)
-            continue
-        _require_fit(verdict, peer, conflict)
-        if peer["fault"] or peer in failed:
+        if peer:
+            _require_fit(verdict, peer, conflict)
+        if not peer or peer["fault"] or peer in failed:
             left.append(conflict)
-    if len(unseen) > coming:
-        left += unseen
     if left:
-        problem = f"not reloaded, because it would lose peers that this task does not reload: {describe(left)}"
+        lost = "peers that this task does not reload at the same time"
+        problem = f"not reloaded, because it would lose {lost}: {describe(left)}"
         forced = f"To reload it anyway, add cluster: {{override: {verdict['service']}}} to the task"
         raise _fail(verdict, problem, f"{_STILL_THERE}. {forced}. {_TOGETHER}")
 

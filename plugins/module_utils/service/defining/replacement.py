@@ -70,7 +70,7 @@ class OthersProvider(systemd.UnitProvider):
         else:
             self._systemctl("disable", self._id)
             self._bar.parent.mkdir(exist_ok=True)
-            held = " ".join(vendor.list_database_packages(programs.run))  # es_patch does it, when the node is back
+            held = " ".join(vendor.list_database_packages(programs.run))  # take_over does it, when the node is back
             write(self._bar, f"{_BAR}{_HELD}{held}\n" if held else _BAR, 0o644)
             self._systemctl("daemon-reload")
         atomic.sync_tree(systemd.UNITS)  # the links of systemctl, and the drop-in

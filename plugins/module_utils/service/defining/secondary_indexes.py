@@ -78,7 +78,7 @@ def describe_going_back(new: str, old: str) -> str:
         return ""
     return (
         f"A node that goes back to {old} sets its {FILE} aside, because {new} may have changed that file. {EFFECT}. "
-        "If you use the schema registry, save its schemas first"
+        "Schemas that it then lacks cannot be registered again under the same names"
     )
 
 

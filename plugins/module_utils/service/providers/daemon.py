@@ -186,7 +186,7 @@ class ProcessProvider(Provider):
             "record": record.__dict__,
             "pattern": exit_reasons.WANTS_RESTART,
             "directory_note": str(history_marker.locate_directory_note(self._definition.config)),
-            "check": boot.make_check(self._definition.config),
+            "check": boot.make_check(self._definition.config, self._definition.argv),
             "launch": _choose_launch(self._definition),
         }
 

@@ -125,6 +125,7 @@ class Provider(t.Protocol):
     """The means that starts and stops one service: systemd, or plain processes."""
 
     unit: str | None = None
+    block: Path | None = None  # the file that ``block_starts`` writes, if the provider starts services at boot
 
     def lock(self, *, create: bool) -> t.ContextManager[None]:  # noqa: ARG002 -- for subclasses
         """Keep other runs away from this service; they wait. ``create``: make the directory of the lock."""
@@ -188,6 +189,14 @@ class Provider(t.Protocol):
     def start_dependants(self, units: t.Sequence[str]) -> None:  # noqa: ARG002 -- for subclasses
         """Start the units that a stop has taken along, as ``systemctl restart`` does."""
         return
+
+    def block_starts(self) -> None:
+        """Keep a boot and other services from starting the service, until ``allow_starts``."""
+        return
+
+    def allow_starts(self) -> bool:
+        """Undo ``block_starts``, and tell whether starts were blocked."""
+        return False
 
     def cancel_restart(self) -> None:
         """Keep a service stopped that has just exited, and that the provider was about to start again."""

@@ -24,13 +24,17 @@ def read_reasons(machine: InspectedMachine, down: t.Collection[str]) -> dict[str
     return {name: f"exited: {end.reason}" for name, end in exits.items() if end.reason}
 
 
-def explain_stopped_nodes(nodes: t.Mapping[str, t.Mapping[str, t.Any]]) -> list[Problem]:
-    """Say of each node that does not run and is not held why, if known. ``nodes``: as es_preflight has seen them."""
+def advise_start(start: Playbook | None = None) -> Remedy:
+    """Return what may be left to do for a node after the reason for its exit has been removed."""
+    return Remedy("If the node does not start by itself then", start or Playbook("start"))
+
+
+def explain_stopped_nodes(nodes: t.Mapping[str, t.Mapping[str, t.Any]], start: Playbook | None = None) -> list[Problem]:
+    """Say of each node that does not run and is not held why, if known. ``nodes``: as preflight has seen them."""
     found = []
     for name, node in nodes.items():
         if node.get("reason") and not node.get("hold"):
-            start = Remedy("If the node does not start by itself then", Playbook("start"))
-            found.append(Problem("not-running", f"it {node['reason']}", "Fix the cause", name, [start]))
+            found.append(Problem("not-running", f"it {node['reason']}", "Fix the cause", name, [advise_start(start)]))
     return found
 
 

@@ -16,7 +16,7 @@ from pathlib import Path
 from ...common.errors import ServiceError, Shell
 from ...common.wait import wait_until
 from ...host import procfs, programs
-from ...host.files import atomic
+from ...host.files import atomic, notes
 from ...host.files.notes import read_if_exists
 from . import exit_reasons, keep_installed
 from .definition import Definition, Provider, provide_run_dir
@@ -26,7 +26,7 @@ if t.TYPE_CHECKING:
 
 BOOTED = Path("/run/systemd/system")  # sd_booted(3)
 UNITS = Path("/etc/systemd/system")
-DROP_IN = "es_service.conf"
+DROP_IN, BLOCK = "es_service.conf", "es_blocked.conf"
 # How every release has begun the files that it writes; the rest of the line has changed.
 OURS = "# Written by eventstore.cluster.es_service. "
 MARK = f"{OURS}Changes in this file are lost: use a drop-in.\n"
@@ -201,7 +201,7 @@ def verify(unit: str, planned: t.Mapping[Path, str]) -> list[str]:
 
 
 class UnitProvider(Provider):
-    """One service as a unit, whose jobs systemd does one after the other. It writes none of the unit's files.
+    """One service as a unit, whose jobs systemd does one after the other. It does not define the unit.
 
     Processes that others have started are stopped one by one, and stay stopped.
     """
@@ -211,6 +211,7 @@ class UnitProvider(Provider):
         self._id = f"{definition.name}.service"
         self._own_unit = UNITS / self._id
         self._drop_in = UNITS / f"{self._id}.d" / DROP_IN
+        self.block: Path = self._drop_in.with_name(BLOCK)
         # Apart from the unit, which everyone may read, as everyone may ask systemd for what the unit itself sets.
         self._environment = UNITS / f"{definition.name}.env"
         self._heard_from: float | None = None
@@ -300,6 +301,22 @@ class UnitProvider(Provider):
         wait_until(is_done, bool, timeout_s=self._definition.timeout_s + JOB_S)
         if self._state["Result"] == "timeout":
             result.warnings.append(f"{self._definition.name} did not exit within its TimeoutStopSec and was killed")
+        return True
+
+    def block_starts(self) -> None:
+        """Write a drop-in that fails each start while it exists. A disabled unit would start with its dependants."""
+        reason = "# The node had opened another database. Correct that, and start it with es_service.\n"
+        atomic.make_directory(self.block.parent, 0o755)
+        notes.write(self.block, f"{MARK}{reason}[Unit]\nAssertPathExists=!{self.block}\n", 0o644)
+        self._reload()
+
+    def allow_starts(self) -> bool:
+        if not self.block.exists():
+            return False
+        notes.remove(self.block)
+        with contextlib.suppress(OSError):  # it has other files
+            self.block.parent.rmdir()
+        self._is_reloaded = False
         return True
 
     def list_dependants(self) -> list[str]:

@@ -120,7 +120,7 @@ def discover(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> Discov
     size = running_size or (int(options.value("ClusterSize")) if options else 0)
     seeds: list[Endpoint] = []
     if options and size > 1 and (len(listed) < size or _lists_clients(options)):
-        seeds = _list_seeds(options)
+        seeds = list_seeds(options)
         listed = {**_ask_seeds(seeds, answers, options), **listed}
     member = gossip.own if gossip else _find_own_member(listed.values(), options)
     if answers and not gossip and size <= 1:  # up to 5.x, a single node opens no port for gossip
@@ -269,7 +269,7 @@ def _choose_addresses(
 ) -> tuple[Endpoint | None, set[Endpoint]]:
     """Return the node's own address and those of the cluster: from gossip if it has them, and else from the seeds."""
     if options and seeds and (len(listed) <= 1 or _lists_clients(options)):
-        return _get_advertised(options), {seed for seed in seeds if not _is_own(seed, options)}
+        return _get_advertised(options), {seed for seed in seeds if not is_own(seed, options)}
     return (member.key if member else _get_advertised(options)), set(listed)
 
 
@@ -280,7 +280,7 @@ def _lists_clients(options: Effective) -> bool:
     return differs and options.options.traits.gossip == server_traits.traits("20.6.0").gossip
 
 
-def _list_seeds(options: Effective) -> list[Endpoint]:
+def list_seeds(options: Effective) -> list[Endpoint]:
     seeds = []
     if options.value("DiscoverViaDns"):
         with contextlib.suppress(OSError):
@@ -310,12 +310,12 @@ def _ask_seeds(
 
 def _find_own_member(listed: t.Iterable[members.Member], options: Effective | None) -> members.Member | None:
     for member in listed:
-        if options and _is_own(member.key, options):
+        if options and is_own(member.key, options):
             return member
     return None
 
 
-def _is_own(address: Endpoint, options: Effective) -> bool:
+def is_own(address: Endpoint, options: Effective) -> bool:
     """Tell whether an address leads to the node with these options."""
     if address in addresses.list_known_addresses(options.by_name):
         return True

@@ -104,10 +104,10 @@ class ManagerCluster:
 
     def _complete_cluster(self, request: ServiceOptions) -> ClusterOptions:
         """Return the option ``cluster`` with what was found."""
-        endpoints = self._list_endpoints((request.as_node or {}).get("host", ""))
+        endpoints = self.list_endpoints((request.as_node or {}).get("host", ""))
         return request.cluster.complete(request.name, endpoints, self.size or None)
 
-    def _list_endpoints(self, host: str) -> list[dict[str, str]]:
+    def list_endpoints(self, host: str) -> list[dict[str, str]]:
         if len(self._nodes) <= 1:
             return []
         endpoints = {}
@@ -194,14 +194,14 @@ def _list_sources(manager: Manager) -> t.Iterator[list[view.Target]]:
     yield [view.Target(locate(node)) for node in manager.nodes]
     seeds: set[Endpoint] = set()
     for options in (*configured, *manager.nodes):
-        seeds.update(_list_seeds(options))
+        seeds.update(list_seeds(options))
     if manager.is_remote and manager.options:  # a firewall may leave only the external port open
         internal, external = (manager.options.value(name) for name in ("IntHttpPort", "ExtHttpPort"))
         seeds |= {Endpoint(seed.host, external) for seed in seeds if seed.port == internal}
     yield [view.Target(seed, kind=view.MANAGER) for seed in sorted(seeds)]
 
 
-def _list_seeds(options: Effective) -> list[Endpoint]:
+def list_seeds(options: Effective) -> list[Endpoint]:
     with contextlib.suppress(EventStoreError):
         if not options.value("DiscoverViaDns"):
             return [Endpoint.parse(str(seed)) for seed in options.value("GossipSeed") or ()]

@@ -7,7 +7,12 @@ A unit asks with a shell command, as it must not depend on Python; the built-in 
 
 from __future__ import annotations
 
+import re
+import typing as t
+
 from ...common.data_files import WRITER
+from ...common.server_traits import traits
+from ...config.keyed import list_json_folders
 from ...database import history_marker, truncation
 from ...database.checkpoints import TRUNCATE
 from ...database.data_directory import MARK, find
@@ -38,9 +43,38 @@ _CHECK = (
 )
 
 
-def make_check(config: str) -> list[str]:
-    """Make a command that exits with 1 if the node is held, has lost its data, has other data, or would delete them."""
-    return ["/bin/sh", "-c", _CHECK, "sh", config]
+# A node that has written must open the same directory again. Only a plain absolute path counts as another one, because
+# a doubt must not keep a cluster down. The server falls back on "data" if it may not write to its default directory.
+_DEFAULTS = f"{traits('24.10.0').db} {traits('25.0.0').db} data"
+# These can set or override the options, too. A node runs in the directory of its program.
+_JSON_FILES = " ".join(f"{folder}/*.json" for folder in list_json_folders(traits("25.0.0"), "."))
+_OTHER_DB = (
+    "Correct the option. To move the data, use playbook eventstore.cluster.move_data; if you have copied them, start "
+    "the node with playbook eventstore.cluster.start"
+)
+# $2: the directory of the unit's drop-ins, if it has a unit. One that replaces the command may set any option.
+_COMPARISON = (
+    f'; export LC_ALL=C; config=$1; [ -r "$1" ] && [ -n "$(tr -d "\\0" 2>/dev/null <"$dir/{WRITER}")" ] || exit 0; '
+    '[ -z "$2" ] || ! grep -qs --exclude=es_service.conf "^ *ExecStart *=" "$2"/*.conf || exit 0; '
+    f'! grep -qsiE "\\b(mem)?db\\W?\\s*:" {_JSON_FILES} || exit 0; '
+    'option() { env | sed -nE "s/^(eventstore|kurrentdb)_+$1=//Ip" | grep . || tr -d "\\0\\r" <"$config" | '
+    r"""sed -nE "/^\s*#/d; /(^|[^a-z_])$1\W?\s*:/I!d; s/(\s+#.*|\s+)\$//; s/^$1: +//I; """
+    r"""s/^[\x22\x27]([^\x22\x27\\\\]*)[\x22\x27]\$/\1/; p"; }; """
+    f'refuse() {{ echo "This node had its data in $dir, but $1. {_OTHER_DB}" >&2; exit 1; }}; '
+    'case $(option "mem_?db") in [Tt]rue|TRUE) refuse "MemDb is true now";; esac; db=$(option db); '
+    f'[ -n "$db" ] || {{ for db in {_DEFAULTS}; do [ ! "$db" -ef "$dir" ] || exit 0; done; refuse "Db is not set"; }}; '
+    'case $db in /*) [ "$db" -ef "$dir" ] || [ "$(option db | wc -l)" -gt 1 ] || refuse "Db is $db now";; esac'
+)
+_DB_ARGUMENT = re.compile(r"(?i)-+(mem-?)?db([+-]|=.*)?")
+
+
+def make_check(config: str, argv: t.Sequence[str] = (), drop_ins: str = "") -> list[str]:
+    """Make a command that exits with 1 if the node is held, has lost its data, has other data, or would delete them.
+
+    ``argv``: the node's command line, which overrides its options. ``drop_ins``: the directory of those of its unit.
+    """
+    script = _CHECK if any(map(_DB_ARGUMENT.fullmatch, argv)) else _CHECK + _COMPARISON
+    return ["/bin/sh", "-c", script, "sh", config, *filter(None, [drop_ins])]
 
 
 def find_truncation(db: str) -> str:

@@ -22,12 +22,14 @@ from ...database import identity
 from ...database.history_marker import LastData
 from ...database.identity import NodeData
 from ..stopping import conditions as stopping
+from ..stopping import surplus
 from . import holds
 
 if t.TYPE_CHECKING:
     from ...common.endpoint import Endpoint
     from ...database.data_directory import Data
     from .place import Place
+    from .survey import HasData, Survey
 
 EMPTY, DAMAGED = "start-empty", "data-damaged"
 _SOLVED_BY_EMPTYING = frozenset(
@@ -43,8 +45,6 @@ _SOLVED_BY_EMPTYING = frozenset(
     }
 )
 RECOVER_FIRST = Remedy("To see how far each log goes, and start the nodes that have data", Playbook("recover"))
-# Node -> whether it has data; None where no one knows: its machine was not asked, or its disk is away.
-HasData = t.Mapping[str, t.Optional[bool]]
 Problems = t.Iterator[Problem]
 
 
@@ -99,6 +99,7 @@ class Cluster:
     is_new: bool = False
     is_overridden: bool = False
     corrupt: t.Collection[str] = ()  # the members that are known to have a corrupt chunk
+    gone: t.Collection[str] = ()  # the addresses of the hosts that leave, or are declared lost
 
     def split(self, places: t.Iterable[Place]) -> tuple[list[Member], list[Member]]:
         """Split the members into those of these nodes, and all others."""
@@ -114,6 +115,7 @@ class StartContext:
     ``size_before``: the ClusterSize with which it runs until its stop. ``keeps_down``: it is a built-in manager, which
     can start some nodes and keep others down. ``operation``: the playbook of the task, if that holds nodes.
     ``hold_owner``: set if this run has held the nodes. ``hold_arguments``: those of the operation.
+    ``survey``: takes the place of the data in ``cluster``, where no play has looked at them.
     """
 
     service: str
@@ -131,6 +133,7 @@ class StartContext:
     release_hold: bool = False
     start_empty: bool = False
     is_check: bool = False
+    survey: Survey | None = None
 
     @property
     def places(self) -> list[Place]:
@@ -178,7 +181,7 @@ def find_cluster_refusals(case: StartContext, sweep: Sweep) -> list[Problem]:
 
 def needs_sweep(case: StartContext) -> bool:
     """Tell whether the answers of the other nodes matter."""
-    if _would_be_alone(case):
+    if _would_be_alone(case) or _adds_voter(case):
         return True
     return bool(_find_new_size(case) or list_discarding(case) or _check_new_nodes(case) or _may_copy_corruption(case))
 
@@ -213,13 +216,20 @@ def is_all_new(case: StartContext) -> bool:
 
 def expects_quorum(case: StartContext) -> bool:
     """Tell whether enough other nodes have data to elect a leader, and are about to if this one gives up its own."""
+    is_refill = bool(list_discarding(case))
+    if case.survey and not is_refill:
+        return sum(map(bool, (case.survey.others or {}).values())) >= quorum(max(case.sizes, default=1))
     if not case.cluster:
         return False
-    is_refill = bool(list_discarding(case))
     others = case.cluster.split(case.places if is_refill else [node.place for node in list_new_voters(case)])[1]
     full = [member for member in others if member.data.has_data]
     are_coming = not is_refill or any(member.is_starting for member in full)
     return are_coming and len(full) >= quorum(max(case.cluster.size, 1))
+
+
+def awaits_survey(case: StartContext) -> bool:
+    """Tell whether the controller has yet to look at the other hosts, unless their nodes have quorum."""
+    return bool(case.survey and case.survey.others is None and _check_new_nodes(case))
 
 
 def advise_refill(machine: str) -> Remedy:
@@ -389,11 +399,29 @@ DATA_CONDITIONS: tuple[t.Callable[[StartContext, Node], Problems], ...] = (
 # -- the conditions on the cluster -------------------------------------------------------------------------------------
 
 
+def _counts_voters(case: StartContext) -> bool:
+    """Tell whether the other voters can be found, by the endpoints or the seeds, and the operator lets them count."""
+    if case.cluster and case.cluster.is_overridden:
+        return False
+    return bool(case.cluster and case.cluster.members) or bool(case.survey and case.occasion is StartReason.START)
+
+
+def _list_joining(case: StartContext) -> list[Node]:
+    """List the voters that a start of the stopped service adds. Those of a manager may have outlived it."""
+    return [node for node in case.nodes if node.place.votes and not node.runs and case.occasion is StartReason.START]
+
+
+def _adds_voter(case: StartContext) -> bool:
+    return _counts_voters(case) and bool(list_new_voters(case))
+
+
 def _find_new_size(case: StartContext) -> int:
     """Return the ClusterSize with which a voting node joins, if it does not run with it already; else 0."""
-    cluster, effective = case.cluster, case.nodes[0].place.effective if case.nodes else None
-    if not cluster or not cluster.members or cluster.is_overridden or case.is_manager or not effective:
+    effective = case.nodes[0].place.effective if case.nodes else None
+    if not effective or not _counts_voters(case):
         return 0
+    if case.is_manager:  # its nodes do not tell their sizes, so only playbook scale can judge a change of them
+        return max(case.sizes) if _list_joining(case) else 0
     if "ReadOnlyReplica" in effective and effective.value("ReadOnlyReplica"):
         return 0
     size = int(effective.value("ClusterSize"))
@@ -431,18 +459,52 @@ def _has_a_place(case: StartContext, sweep: Sweep) -> Problems:
     size = _find_new_size(case)
     if size and not _would_be_alone(case):
         view = ClusterView(sweep.view.views, max(sweep.view.cluster_size, size))
-        own = case.nodes[0].place.addresses
-        yield from filter(None, [check_surplus(view, own, size, before=case.size_before, sizes=sweep.sizes)])
+        own = frozenset().union(*(place.addresses for place in case.places))
+        if not own:  # it listens on all addresses, and gossip may not have noticed its stop yet
+            own = frozenset(node.key for node in view.nodes if not node.answers)
+        planned = {node.key: node.target.cluster_size for node in view.nodes if node.target}
+        sizes = {key: running for key, running in {**planned, **sweep.sizes}.items() if running}
+        count = max(1, len({place.addresses for place in case.places if place.votes}))
+        problem = check_surplus(view, own, size, before=case.size_before, sizes=sizes, count=count)
+        if problem and not case.size_before and (unlisted := _list_unlisted(case, sweep)):
+            problem = surplus.report_unlisted(unlisted, "has the place of this node")
+        yield from filter(None, [problem])
+
+
+def _joins_no_unlisted_voter(case: StartContext, sweep: Sweep) -> Problems:
+    """Refuse also if there is a place: the inventory's node that has lost it may return."""
+    if _adds_voter(case) and (unlisted := _list_unlisted(case, sweep)):
+        yield surplus.report_unlisted(unlisted, "a new voter beside it makes two leaders possible (split brain)")
+
+
+def _list_unlisted(case: StartContext, sweep: Sweep) -> list[str]:
+    """List the addresses of the other hosts that run a voter, and that the endpoints lack."""
+    own = stopping.find_stopped_nodes(sweep.view, _name_stop(case, case.nodes))
+    unlisted = surplus.find_unlisted(sweep.view, case.cluster.gone if case.cluster else ())
+    return [node.key.host for node in unlisted if node not in own]
 
 
 def _check_new_nodes(case: StartContext) -> Problem | None:
     """Return the problem that the nodes without data are, unless the others have quorum."""
     cluster, new = case.cluster, list_new_voters(case)
-    # Where no one has looked at the machines, the first start of a cluster cannot be told from one after a loss.
+    if new and case.survey:
+        return _check_survey(case.survey, _name_members(case, new))
     if not new or not cluster or cluster.is_new or not cluster.was_seen:
         return None
     has_data = {member.name: member.data.has_data for member in cluster.split(node.place for node in new)[1]}
     return check_empty_nodes([_name_members(case, new)], has_data, cluster.name) if has_data else None
+
+
+def _check_survey(survey: Survey, empty: str) -> Problem | None:
+    """Do as ``check_empty_nodes``, with advice for a task whose inventory the playbooks may be unable to use."""
+    if survey.is_new or survey.others == {}:  # the latter: this service runs all voters
+        return None
+    problem = check_empty_nodes([empty], survey.others or {}, survey.cluster)
+    hint = (
+        "Switch on all hosts, and start the nodes that have data first. To discard the events that only they have, "
+        f"add cluster: {{new: {survey.cluster}}} to the task"
+    )
+    return problem and replace(problem, hint=hint, remedies=[])
 
 
 def _cannot_outvote_the_others(case: StartContext, sweep: Sweep) -> Problems:
@@ -450,7 +512,7 @@ def _cannot_outvote_the_others(case: StartContext, sweep: Sweep) -> Problems:
     if problem and not (case.is_check and expects_quorum(case)):
         others = stopping.StopContext([sweep.view], _name_stop(case, list_new_voters(case)), sweep.sizes)
         if others.cluster.master not in others.staying or len(others.staying) < others.needed:
-            yield replace(problem, hint=f"{problem.hint} (es_service: cluster.new)")
+            yield problem if case.survey else replace(problem, hint=f"{problem.hint} (es_service: cluster.new)")
 
 
 def _can_be_refilled(case: StartContext, sweep: Sweep) -> Problems:
@@ -479,6 +541,7 @@ def _check_source(case: StartContext, view: ClusterView) -> Problem | None:
 
 CLUSTER_CONDITIONS: tuple[t.Callable[[StartContext, Sweep], Problems], ...] = (
     _stays_a_member,
+    _joins_no_unlisted_voter,
     _has_a_place,
     _cannot_outvote_the_others,
     _can_be_refilled,
@@ -525,16 +588,18 @@ def check_surplus(
     *,
     before: int = 0,
     sizes: stopping.ByNode | None = None,
+    count: int = 1,
 ) -> Problem | None:
     """Return the problem if a voting node with this ClusterSize must not start next to those that run.
 
     A leader of 20.6 and later ends such a node, but not before it joins, and what starts it again brings it back: a
     cut of the network at that moment has left two leaders, and 115 to 296 acknowledged events were lost (measured).
     ``before``: the ClusterSize with which it runs until its restart. A node that does not say its own has the same.
+    ``count``: how many such nodes start together.
     """
     others = [node for node in cluster.nodes if node.is_alive and stopping.votes(node) and not node.addresses & own]
     theirs = [(sizes or {}).get(node.key, before or cluster_size) for node in others]
-    common = count_common_nodes([*theirs, cluster_size])
+    common = count_common_nodes([*theirs, *[cluster_size] * count])
     # A state that is unsafe already has to be left by such restarts.
     if common > 0 or common >= count_common_nodes([*theirs, *([before] if before else [])]):
         return None

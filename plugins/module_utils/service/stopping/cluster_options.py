@@ -46,6 +46,8 @@ class ClusterOptions:
     data: t.Mapping[str, object] = field(default_factory=dict)
     starting: t.Sequence[str] = ()
     corrupt: t.Sequence[str] = ()
+    gone: t.Sequence[str] = ()  # the addresses of the hosts that leave, or are declared lost
+    shut_out: t.Any = None  # a Change of providers/shut_out.py
 
     @classmethod
     def parse(cls, given: t.Mapping[str, t.Any]) -> ClusterOptions:

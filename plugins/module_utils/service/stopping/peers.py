@@ -51,8 +51,8 @@ class ClusterClient:
         self.targets = query.read_endpoints(options.endpoints, names=True) if options.endpoints else []
         self.override, self.new, self.break_lease = options.override, options.new, options.break_lease
         self.data = {name: NodeData.parse(seen) for name, seen in options.data.items()}
-        self.starting, self.corrupt = options.starting, options.corrupt
-        self.alarm, self.as_node = alarm, as_node
+        self.starting, self.corrupt, self.gone = options.starting, options.corrupt, options.gone
+        self.alarm, self.as_node, self.shut_out = alarm, as_node, options.shut_out
         self.owner, self.hold, self.release_hold = options.owner, options.hold, options.release_hold
         self.hold_arguments = _select_given(options.hold_arguments)
         self.hold_limit, self.hold_owner = options.hold_limit, options.hold_owner

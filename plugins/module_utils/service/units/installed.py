@@ -17,6 +17,7 @@ from pathlib import Path
 
 from ...common import server_traits
 from ...common.errors import EventStoreError, Remedy, ServiceError, Shell
+from ...common.quantities import read_duration
 from ...common.sentences import OWN_SERVICE
 from ...config.options import option_set
 from ...host import mono, procfs
@@ -28,7 +29,7 @@ from . import foreign_services, foreign_unit, program_version, unit_name, unit_s
 if t.TYPE_CHECKING:
     from ...config.effective import Effective
 
-_UNITS_S = {"d": 86400, "h": 3600, "min": 60, "s": 1}
+_LONGEST_STOP_S = 3600
 NOTES = Path("/var/lib/eventstore.cluster")  # not below /run, so that a boot does not forget them
 
 
@@ -102,10 +103,8 @@ def _may_start_node(name: str, start: Start, *, is_running: bool) -> bool:
 
 def parse_timeout(shown: str) -> float:
     """Return the seconds of a timeout as systemctl shows it, such as ``1min 30s``; at most an hour."""
-    if shown == "infinity":
-        return _UNITS_S["h"]
-    parts = re.findall(r"(\d+)(?:\.\d+)?(d|h|min|s)\b", shown)
-    return min(_UNITS_S["h"], sum(int(number) * _UNITS_S[unit] for number, unit in parts))
+    seconds = read_duration(re.sub(r" ?[\d.]+[mu]s$", "", shown) or "0")
+    return _LONGEST_STOP_S if seconds is None else min(seconds, _LONGEST_STOP_S)  # None for "infinity"
 
 
 def _find_node(unit: str) -> int | None:

@@ -13,7 +13,10 @@ import typing as t
 from pathlib import Path
 
 from ...common import server_traits
+from ...common.errors import ServiceError
+from ...common.versions import is_release, parse_release
 from ...host import procfs, programs
+from ..running.server_start import is_node_program
 
 if t.TYPE_CHECKING:
     from ..running.server_start import Start
@@ -37,6 +40,21 @@ def ask(start: Start, pid: int | None = None) -> str:
     output = programs.said(start.program, "--version", *flags, fails=True, environment=environment, cwd="/", **account)
     found = re.search(r"version (\d+\.\d+\.\d+)", output)
     return found[1] if found else ""
+
+
+def confirm(start: Start, wanted: str, pid: int | None = None) -> str:
+    """Raise ServiceError if a start would run another version than ``wanted``. Return that, as a release if possible.
+
+    A script is not asked, because it might start a node. Its node is compared once it answers.
+    """
+    said = ask(start, pid) if is_node_program(start.program) else ""
+    if said and not is_release(said, wanted):
+        raise ServiceError(
+            f"expected version {wanted}, but the program is {said}",
+            where=start.program,
+            hint=f"Nothing was changed. Install {wanted}, or set version to that of the installed software",
+        )
+    return said if said and not parse_release(wanted) else wanted
 
 
 def _choose_account(start: Start, pid: int | None, search_paths: t.Iterable[str]) -> dict[str, t.Any]:

@@ -58,10 +58,14 @@ class Login:
         return str(self.variable("ansible_ssh_host") or self.variable("ansible_host") or self.host)
 
     @property
+    def is_posix(self) -> bool:
+        is_windows = self.variable("ansible_shell_type") in ("powershell", "cmd")
+        return not is_windows and self.plugin.rpartition(".")[2] not in ("winrm", "psrp")
+
+    @property
     def is_remote_posix(self) -> bool:
         """True if the host is another computer than the controller, and can run Python."""
-        is_windows = self.variable("ansible_shell_type") in ("powershell", "cmd")
-        return not is_windows and self.plugin.rpartition(".")[2] not in ("local", "winrm", "psrp")
+        return self.is_posix and self.plugin.rpartition(".")[2] != "local"
 
     @property
     def python(self) -> str:

@@ -3,6 +3,7 @@
 """Notes in which one task leaves something for the later tasks of the same run.
 
 Each task is a process of its own. The notes are files in Ansible's temporary directory, which ends with the run.
+Steps use the typed ``keep``, ``recall`` and ``need``. No note may hold a secret.
 ``read`` and ``write`` are for findings that a task can make again; ``load`` and ``store`` for what must not be lost.
 """
 
@@ -15,7 +16,8 @@ import typing as t
 from ansible import constants
 
 from ....module_utils.common.errors import ServiceError
-from ....module_utils.host.coordination import RunState
+from ....module_utils.host.coordination import Note, RunState, T
+from .. import ansible_internals
 
 # For so long no task waits again for a machine that did not answer.
 DOWN_S = 30.0
@@ -24,6 +26,30 @@ DOWN_S = 30.0
 def open_run_state() -> RunState:
     """Return the store of this run that raises an error for every lost note."""
     return RunState(constants.DEFAULT_LOCAL_TMP)  # type: ignore[attr-defined]
+
+
+def keep(note: Note[T], value: T) -> None:
+    """Leave a value for later steps, or raise ServiceError."""
+    store(_name(note), value)
+
+
+def recall(note: Note[T]) -> T | None:
+    """Return what an earlier step has left; None if none has."""
+    return t.cast("T | None", load(_name(note)))
+
+
+def need(note: Note[T]) -> T:
+    """Return what an earlier step has left, or raise ServiceError."""
+    return t.cast("T", load(_name(note), is_required=True))
+
+
+def begin_playbook() -> None:
+    """End the notes of the playbook that ran before this one, in a playbook that imports both."""
+    store("playbook", ansible_internals.identify_play())
+
+
+def _name(note: Note[T]) -> str:
+    return f"{note.name} of {load('playbook') if note.lasts_for_playbook else ansible_internals.identify_play()}"
 
 
 def read(name: str) -> t.Any:

@@ -4,18 +4,23 @@
 
 The first task of a run that asks a server finds the way, and notes it for the later ones. The controller connects to
 the port; only if that fails, or takes long, a machine tries too, and the one that gets further wins.
+
+A password that TLS does not protect goes through a machine, and so through Ansible's connection.
 """
 
 from __future__ import annotations
 
 import contextlib
 import functools
+import ipaddress
 import threading
 import time
 import typing as t
 from concurrent import futures
 
-from ....module_utils.common.errors import GossipError
+from ansible.utils.display import Display
+
+from ....module_utils.common.errors import Again, GossipError, Remedy
 from ....module_utils.common.http import client, relay, tls
 from ....module_utils.common.http.sweep import UNREACHABLE, Request, Result, Sweeper
 from ....module_utils.common.sentences import group_by_statement
@@ -39,6 +44,14 @@ FINDING_S = 2.0
 # After so long, the other machines are tried beside the first.
 NEXT_LOGIN_S = 1.0
 
+PLAIN = (
+    "The controller sends passwords over plain HTTP, because nodes up to 5.x have no TLS for it, and the inventory has "
+    "no remote Linux host of this cluster to relay them. Run this only where no one else can read the network between "
+    f"the controller and the nodes, and confirm that with {VARIABLE}: {CONTROLLER}"
+)
+_ONLY_RELAYED = "Without TLS, a password travels only through Ansible's connection"
+_UNRELAYED = Remedy("To send it unencrypted from the controller", Again({VARIABLE: CONTROLLER}))
+
 
 class Machines(t.Protocol):
     """The machines that can ask for the controller."""
@@ -51,16 +64,21 @@ class Machines(t.Protocol):
 
 
 class Router:
-    """Sends each request the way that works; a ``client.Detour``. ``choice``: the value of VARIABLE."""
+    """Sends each request the way that works; a ``client.Detour``. ``choice``: the value of VARIABLE.
 
-    def __init__(self, machines: Machines, choice: str) -> None:
-        self._machines, self._choice = machines, choice
+    ``guards_password``: the choice is not the operator's, but that for a password without TLS.
+    """
+
+    def __init__(self, machines: Machines, choice: str, *, guards_password: bool = False) -> None:
+        self._machines, self._choice, self._guards_password = machines, choice, guards_password
         self._ways: dict[Endpoint, str] = {}
         self._lock = threading.RLock()
 
     def sweep(self, sweeper: Sweeper, requests: t.Sequence[Request], timeout_s: float) -> list[Result]:
         """Send each request its way, and return the results in the same order."""
         endpoints = list(dict.fromkeys(request.endpoint for request in requests))
+        if sweeper.user and not sweeper.tls and self._must_relay_password(endpoints):
+            return self._relaying.sweep(sweeper, requests, timeout_s)
         ways = self._find_ways(endpoints)
         if set(ways.values()) <= {CONTROLLER}:
             return self._add_reason(sweeper.sweep_from_here(requests, timeout_s), endpoints)
@@ -77,11 +95,14 @@ class Router:
 
     def send(self, message: client.Message) -> client.Answer:
         """Send one request, and only once: a machine that fails meanwhile may have passed it on."""
+        if "Authorization" in message.headers and not message.tls and self._must_relay_password([message.endpoint]):
+            return self._relaying.send(message)
         way = self._find_ways([message.endpoint])[message.endpoint]
         machine = None if way == CONTROLLER else self._choose_machine(way, [message.endpoint])
         if machine is None:
             if self._choice == MACHINES:
-                raise GossipError(self._explain_no_relay([message.endpoint]), where=message.url)
+                why = self._explain_no_relay([message.endpoint])
+                raise GossipError(self._add_way_out(why), where=message.url)
             return client.send_from_here(message)
         fields = {**message._asdict(), "body": relay.encode(message.body), "tls": None}
         try:
@@ -91,6 +112,31 @@ class Router:
         if "problem" in done:
             raise GossipError(f"{done['problem']} (asked from {machine.host})", where=done["where"])
         return client.Answer(**relay.unpack_record(done["answer"]))
+
+    def lookup(self, endpoint: Endpoint, timeout_s: float) -> list[str]:
+        """Return the IP addresses that a machine has for the name of an endpoint; none if no machine can be asked."""
+        if self._choice == CONTROLLER:
+            return []
+        return self._ask_any([endpoint], "lookup", timeout_s, name=endpoint.host)
+
+    # Passwords without TLS
+
+    @functools.cached_property
+    def _relaying(self) -> Router:
+        return Router(self._machines, MACHINES, guards_password=True)
+
+    def _must_relay_password(self, endpoints: t.Sequence[Endpoint]) -> bool:
+        """Tell whether only a machine may send a password to these servers. Machines that are down count too."""
+        if self._choice != AUTO or all(map(_is_loopback, endpoints)):
+            return False
+        if self._machines.relays(endpoints):
+            return True
+        Display().warning(PLAIN)
+        return False
+
+    def _add_way_out(self, failure: str) -> str:
+        """Put the remedy into the text, which is all that the callers of a request pass on."""
+        return f"{failure}. {_ONLY_RELAYED}. {_UNRELAYED}" if self._guards_password else failure
 
     # Finding the way
 
@@ -154,13 +200,17 @@ class Router:
         self, doubtful: t.Sequence[Endpoint], endpoints: t.Sequence[Endpoint]
     ) -> dict[Endpoint, int]:
         """Return how far a machine gets with each ``doubtful`` server; nothing if no machine can be used."""
-        for _attempt in self._machines.relays(endpoints):
-            machine = self._log_in_to_any(endpoints)
+        return dict(zip(doubtful, self._ask_any(endpoints, "knock", KNOCK_S, endpoints=doubtful)))
+
+    def _ask_any(self, servers: t.Sequence[Endpoint], work: str, timeout_s: float, **asked: object) -> list[t.Any]:
+        """Return the answer of the first machine of these servers that gives one; an empty list if none does."""
+        for _attempt in self._machines.relays(servers):
+            machine = self._log_in_to_any(servers)
             if machine is None:
                 break
             with contextlib.suppress(Down):
-                return dict(zip(doubtful, machine.ask("knock", KNOCK_S, endpoints=doubtful)))
-        return {}
+                return list(machine.ask(work, timeout_s, **asked))
+        return []
 
     # Choosing a machine
 
@@ -213,7 +263,9 @@ class Router:
                 results |= self._sweep_from_own_machines(machine, sweeper, results, timeout_s)
                 return [results[request] for request in requests]
         if self._choice == MACHINES:
-            unasked = Result(error=UNREACHABLE, text="it was not asked", detour=self._explain_no_relay(endpoints))
+            why = self._explain_no_relay(endpoints)
+            text = self._add_way_out(f"it was not asked, because {why or 'no host could'}")
+            unasked = Result(error=UNREACHABLE, text=text if self._guards_password else "it was not asked", detour=why)
             return [unasked for _request in requests]
         return self._add_reason(sweeper.sweep_from_here(requests, timeout_s), endpoints)
 
@@ -259,6 +311,13 @@ class Router:
             return ""
         listed = "; ".join(f"{', '.join(names)}: {why}" for why, names in reasons.items())
         return f"no host could ask for the controller ({listed})"
+
+
+def _is_loopback(endpoint: Endpoint) -> bool:
+    try:
+        return ipaddress.ip_address(endpoint.host).is_loopback
+    except ValueError:
+        return endpoint.host == "localhost"
 
 
 def _sweep_from(machine: Relay, sweeper: Sweeper, requests: t.Sequence[Request], timeout_s: float) -> list[Result]:

@@ -13,7 +13,8 @@ import typing as t
 from ....module_utils.common.endpoint import Endpoint
 from ....module_utils.common.errors import ConfigError
 from ....module_utils.common.http import client
-from .logins import HostVars, Login, read_all_hosts
+from ..inventory_variables import read_inventory
+from .logins import HostVars, Login
 from .relays import Relay
 from .router import AUTO, CHOICES, VARIABLE, Router
 
@@ -67,11 +68,12 @@ class Inventory:
     @functools.cached_property
     def _by_address(self) -> dict[str, str]:
         hosts = {}
-        for host, variables in read_all_hosts(self._hostvars):
+        for host, reader in read_inventory(self._hostvars, in_task=True):
             hosts[host] = host
             for name in _ADDRESSES:
                 with contextlib.suppress(Exception):  # a template of any host of the inventory can raise anything
-                    hosts.setdefault(str(variables[name]), host)
+                    if address := reader.read(name):
+                        hosts.setdefault(str(address), host)
         return hosts
 
     def _get_relay(self, host: str) -> Relay | None:

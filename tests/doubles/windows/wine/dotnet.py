@@ -16,7 +16,7 @@ from pathlib import Path, PureWindowsPath
 
 from tests.doubles.windows.action import WithoutTask
 from tests.doubles.windows.wine.prefix import WINE, WINESERVER, Prefix
-from tests.lab_site import wait_for
+from tests.support.lab_site import wait_for
 
 HERE = Path(__file__).parent
 RUNTIME = HERE.parents[3] / ".cache/powershell-win-64/powershell"

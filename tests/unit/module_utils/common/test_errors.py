@@ -12,7 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     Shell,
     format_problem_lines,
 )
-from tests.advice import Advice, Command, read_advice
+from tests.support.advice import Advice, Command, read_advice
 
 
 def problem(text: str, where: str = "", *, code: str = "wrong-value", hint: str = "Write it right") -> dict[str, str]:

@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.server_t
     SECTIONS,
     traits,
 )
-from tests.unknown_version import NEXT
+from tests.support.unknown_version import NEXT
 
 ROOT = Path(__file__).parents[4]
 

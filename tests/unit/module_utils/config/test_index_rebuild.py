@@ -15,6 +15,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.files im
 def test_raising_or_removing_the_merge_level_causes_a_warning(old: object, new: int | None, warns: bool) -> None:
     params = {name: spec.get("default") for name, spec in task.ARGUMENTS.items()}
     options = {"Insecure": True, "MaxAutoMergeIndexLevel": new} if new else {"Insecure": True}
-    params |= {"path": "/node.yaml", "kind": "database", "version": "24.10.14", "options": options}
+    params |= {"path": "/node.yaml", "kind": "database", "version": "24.10.14", "options": options, "exclusive": True}
     before = "Insecure: true\n" + (f"MaxAutoMergeIndexLevel: {old}\n" if old else "")
     assert ("rebuild its whole index" in str(wanted.desire(params, before).warnings)) == warns

@@ -23,7 +23,7 @@ ALL = list_all_options("database")
 
 
 def test_the_table_is_what_the_data_say():
-    subprocess.run([sys.executable, ROOT / "scripts/options.py", "--check"], check=True)
+    subprocess.run([sys.executable, ROOT / "scripts/generate/options.py", "--check"], check=True)
 
 
 @pytest.mark.parametrize(

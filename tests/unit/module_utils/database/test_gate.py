@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
 from tests.doubles.database import TABLE, Database
-from tests.kills import each_kill
+from tests.support.kills import each_kill
 
 STRANGERS = ["disk.chk", "chunk-sizes.csv", f"{TABLE}.pdf", "postgres/writer.chk", "db/writer.chk", "index/segments_1"]
 

@@ -16,11 +16,11 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate, history_marker, old_index
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import host_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.upgrade import StagedFiles, Upgrade
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.readiness import Readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
-from ansible_collections.eventstore.cluster.plugins.modules.internal import es_upgrade
 from lab.node import index as stand_in
 from tests.doubles.old_index import make_index, read_files, write_files
 
@@ -179,10 +179,10 @@ def test_a_node_up_to_5_is_waited_for_while_it_indexes(index: Path, looks: int, 
 def test_the_end_of_an_upgrade_removes_only_the_old_index(index: Path) -> None:
     change(index, "3.4.0", "3.9.4")
     (index / ASIDE / "notes.txt").write_bytes(b"of the operator")
-    params = {"step": "forget", "path": str(index.parent / "note"), "content": "", "indexes": [str(index)]}
-    assert es_upgrade.run(params, check=True)["changed"]
+    arguments = (index.parent / "note", "", [str(index)])
+    assert host_files.replace(*arguments, check=True)
     assert read_files(index / ASIDE).keys() > OLD.keys()
-    assert [es_upgrade.run(params, check=False)["changed"] for _run in range(2)] == [True, False]
+    assert [host_files.replace(*arguments, check=False) for _run in range(2)] == [True, False]
     assert (read_files(index), list(read_files(index / ASIDE))) == (NEW, ["notes.txt"])
 
 

@@ -109,7 +109,8 @@ def test_a_plan_is_shown_without_its_secrets() -> None:
     options = {"CertificatePassword": "PLANTED", "Archive": {"Azure": azure}, "Db": "/var/lib/eventstore"}
     node = {"name": "database", "options": options, "environment": {"APP_TOKEN": "PLANTED", "LANG": "C"}}
     software = {"archive": "https://store.test/es.zip?signature=PLANTED"}
-    shown = mask_plan({"hosts": {"keyhost": {"nodes": [node], "software": software}}})
+    digests = {"es1": {"eventstore_database_options": ["PLANTED", ""]}}
+    shown = mask_plan({"hosts": {"keyhost": {"nodes": [node], "software": software}}, "own_variables": digests})
     assert "PLANTED" not in str(shown)
     found = shown["hosts"]["keyhost"]["nodes"][0]
     assert (found["options"]["Db"], found["environment"]["LANG"]) == ("/var/lib/eventstore", "C")

@@ -8,6 +8,8 @@ import sys
 import zipfile
 from pathlib import Path
 
+import pytest
+
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import payload
 
 IMPORT = """
@@ -29,3 +31,12 @@ def test_each_file_is_compiled_once(tmp_path: Path) -> None:
             archive.writestr(name, "")
     printed = subprocess.check_output([sys.executable, "-c", IMPORT, payload.__file__, path], text=True)
     assert printed.splitlines() == [f"{path}/{name}" for name in (*names, *names, "outer")]
+
+
+@pytest.mark.parametrize(
+    "name", ["backup", "config", "distribution", "gossip_facts", "scavenge", "service", "watchdog"]
+)
+def test_a_module_compiles_once_from_its_first_import(name: str) -> None:
+    text = (Path(payload.__file__).parents[2] / f"modules/es_{name}.py").read_text()
+    before, call, _after = text.partition("    compile_once()\n")
+    assert (bool(call), before.count("from ..module_utils")) == (True, 1)

@@ -3,8 +3,11 @@
 
 from __future__ import annotations
 
+import os
 import re
+import signal
 import sys
+import time
 from pathlib import Path
 
 import pytest
@@ -27,3 +30,12 @@ def test_each_file_that_uses_run_command_of_a_module_asks_for_english() -> None:
     users = {name: text for name, text in sources.items() if re.search(r"\bmodule\.run_command\b", text)}
     assert users
     assert [name for name, text in users.items() if "ENGLISH" not in text] == []
+
+
+def test_without_a_time_limit_a_daemon_that_keeps_the_output_open_is_not_awaited() -> None:
+    """A hook of apt can leave one, while the node of the host is stopped."""
+    began = time.monotonic()
+    code, pid, errors = programs.run(["sh", "-c", "sleep 30 & echo $!; echo error >&2; exit 3"], timeout_s=None)
+    assert time.monotonic() - began < 30
+    os.kill(int(pid), signal.SIGKILL)
+    assert (code, errors) == (3, "error\n")

@@ -15,19 +15,22 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import
 from tests.doubles import logs
 
 
-def ask(**given: t.Any) -> dict[str, t.Any]:
+def make_request(**given: t.Any) -> inspection.Request:
     data = [str(logs.unpack("3.4.0") / copy / "db") for copy in ("after", "before")]
-    unset = dict.fromkeys(("backup", "aside", "since", "until", "stream", "export_from"))
-    return inspection.inspect({"cluster": "orders", "path": data[0], "data": data, "show": "all", **unset, **given})
+    return inspection.Request("orders", data[0], data, **given)
+
+
+def ask(**given: t.Any) -> inspection.Inspected:
+    return inspection.inspect(make_request(**given))
 
 
 @pytest.mark.parametrize("stream", ["orders-0", "transaction-across"])
 def test_the_pages_of_an_export_have_the_events_of_the_newest_log(monkeypatch: pytest.MonkeyPatch, stream: str) -> None:
     monkeypatch.setattr(inspection, "PAGE_BYTES", 1)
-    position, end, lines = 0, ask()["summary"]["end"], b""
+    position, end, lines = 0, ask().summary["end"], b""
     while position < end:
-        page = ask(stream=stream, export_from=position)
-        position, lines = page["next"], lines + b"".join(inspection.unpack_page(page["page"]))
+        page = inspection.read_page(make_request(stream=stream), position)
+        position, lines = page.next, lines + b"".join(page.unpack())
     given = [event for event in logs.read_lines(logs.unpack("3.4.0") / "after/all.jsonl") if event["stream"] == stream]
     assert [json.loads(line)["id"] for line in lines.splitlines()] == [event["id"] for event in given]
 
@@ -53,8 +56,11 @@ def test_a_backup_that_is_missing_is_named() -> None:
 def test_the_log_with_the_most_events_is_read(second: dict[str, t.Any], leader: str, chosen: str) -> None:
     first = {"end": 1000, "faults": [], "removed": 0, "is_running": True}
     states = {"es1": first, "es2": first | second}
-    surveys = {host: {"rank": [0, 0, state["end"]], "condition": state} for host, state in states.items()}
-    assert inspection.order_hosts({**surveys, "es3": {"unreachable": True}}, leader)[0] == chosen
+    surveys = {
+        host: inspection.Located([], [0, 0, state["end"]], "/db", inspection.Condition(**state))
+        for host, state in states.items()
+    }
+    assert inspection.order_hosts({**surveys, "es3": inspection.Located([], [])}, leader)[0] == chosen
 
 
 @pytest.mark.parametrize("stream", [None, "missing", "$$missing"])

@@ -602,7 +602,23 @@ def test_a_script_that_opens_no_database_fails_the_task(host: Host) -> None:
         host.run(timeout=0)
 
 
+@pytest.mark.parametrize("version", ["24.10", "24.10.14"])
+def test_a_version_of_two_numbers_means_any_release_of_the_series(host: Host, version: str) -> None:
+    assert host.run(version=version)["changed"]
+
+
+@pytest.mark.parametrize(
+    ("version", "reason"),
+    [("24.10.15", "the program is 24.10.14"), ("23.10", "the program is 24.10.14"), ("24.1", 'version: "24.10"')],
+)
+def test_another_version_is_refused_before_the_stop(host: Host, version: str, reason: str) -> None:
+    with pytest.raises(EventStoreError, match=reason):
+        host.run(version=version)
+    assert host.told == []
+
+
 def test_a_node_that_answers_in_another_version_fails_the_task(host: Host) -> None:
+    host.patch(installed.program_version, "ask", lambda *_start: "")
     with pytest.raises(EventStoreError, match=r"answers as 24\.10\.14, and not as 24\.10\.15"):
         host.run(version="24.10.15")
 

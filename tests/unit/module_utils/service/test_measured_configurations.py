@@ -147,7 +147,7 @@ class Host:
         self._patch(systemd, "UNITS", folder)
         self._patch(systemd.UnitProvider, "obstacles", lambda *_given, **_how: [])
         self._patch(installed, "NOTES", folder)
-        self._patch(discovery, "_list_seeds", lambda _options: [])  # which would ask DNS
+        self._patch(discovery, "list_seeds", lambda _options: [])  # which would ask DNS
         list_folders = keyed.list_json_folders
         self._patch(keyed, "list_json_folders", lambda *given: list_folders(*given)[:1])  # not those below /etc
         # The database stands for /var/lib/eventstore, on a host without /var/lib/kurrentdb.

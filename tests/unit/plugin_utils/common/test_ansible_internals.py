@@ -18,7 +18,7 @@ from ansible.plugins.loader import connection_loader
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import Login
-from tests.plugin_files import import_plugin
+from tests.support.plugin_files import import_plugin
 
 PLUGINS = Path(__file__).parents[4] / "plugins"
 FENCED = ("plugin_utils/common/ansible_internals.py", "module_utils/host/module.py")
@@ -43,7 +43,7 @@ PRIVATE = {
     "ansible.playbook.task:Task": "_parent _role _uuid",
     "ansible.playbook.role:Role": "_role_path",
     "ansible.vars.hostvars:HostVars": "_inventory _loader _variable_manager",
-    "ansible.vars.hostvars:HostVarsVars": "_vars",
+    "ansible.vars.manager:VariableManager": "_vars_cache _nonpersistent_fact_cache",
 }
 FROM_2_19 = {"ansible.executor.module_common:": "_apply_action_arg_defaults"}
 BEFORE_2_19 = {

@@ -8,7 +8,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from tests.lab_site import ROOT
+from tests.support.lab_site import ROOT
 
 MODULE = """#!/usr/bin/python
 from ansible.module_utils.basic import AnsibleModule

@@ -7,7 +7,6 @@ from types import SimpleNamespace
 
 import pytest
 import yaml
-from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import users
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
@@ -43,11 +42,9 @@ def test_a_line_break_is_never_set_but_still_logs_the_administrator_in(password:
 
 
 @pytest.mark.parametrize("typed", ["73920418", "01234567", "1_000_000", "1234.50", "12:30:45", "2026-01-02"])
-def test_a_number_or_a_date_gets_a_warning_that_does_not_show_it(typed: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    warnings: list[str] = []
-    monkeypatch.setattr(Display(), "warning", warnings.append)
+def test_a_number_or_a_date_is_refused_and_not_shown(typed: str) -> None:
     read = yaml.safe_load(typed)
-    require_typed_passwords({"password": "a", "users": [{"name": "orders", "password": read}]}, {}, TEMPLAR)
-    (warning,) = warnings
-    assert warning.startswith("users, entry 1, orders: the password is not quoted")
-    assert str(read) not in warning
+    with pytest.raises(ConfigError, match="as a number or a date") as raised:
+        require_typed_passwords({"password": "a", "users": [{"name": "orders", "password": read}]}, {}, TEMPLAR)
+    assert raised.value.where == "users, entry 1, orders"
+    assert str(read) not in str(raised.value)

@@ -12,7 +12,7 @@ from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_plan import es_plan
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
-from tests.plugin_files import import_plugin
+from tests.support.plugin_files import import_plugin
 
 ROOT = Path(__file__).parents[4]
 MODULES = ["es_gossip_facts", "es_service", "es_user", "es_master", "es_backup", "es_scavenge", "es_projection"]

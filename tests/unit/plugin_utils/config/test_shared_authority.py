@@ -7,10 +7,8 @@ import os
 import re
 import shutil
 import subprocess
-import textwrap
 import typing as t
 from pathlib import Path
-from unittest import mock
 
 import pytest
 import yaml
@@ -20,13 +18,14 @@ from ansible.vars.hostvars import HostVars
 from ansible.vars.manager import VariableManager
 from cryptography.hazmat.primitives.asymmetric import rsa
 
-from ansible_collections.eventstore.cluster.plugins.action.internal import es_certificates
 from ansible_collections.eventstore.cluster.plugins.filter.es_plan import es_plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.config import certificates
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.config.certificate_folder import make_authority
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.config.shared_authority import SharedAuthority
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import certificates as steps
 from tests.doubles.certificates import rsa_key
+from tests.doubles.steps import make_task
 
 ROOT = Path(__file__).parents[4]
 EXAMPLE = ROOT / "examples/two_clusters"
@@ -128,20 +127,18 @@ def test_the_advice_ends_the_warning_for_both_clusters() -> None:
     assert check("orders", inventory) == ""
 
 
-@pytest.mark.parametrize("state", ["checked", "tried"])
-def test_the_task_warns_although_it_signs_nothing(state: str, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+@pytest.mark.parametrize("step", [steps.check, steps.examine])
+def test_the_task_warns_although_it_signs_nothing(step, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     make_authority("certificates", "orders", check_mode=False)
     monkeypatch.setattr("ansible.constants.DEFAULT_LOCAL_TMP", str(tmp_path))
-    monkeypatch.setattr(es_certificates.fences, "find_fence", lambda _action: None)
+    monkeypatch.setattr(steps.node_certificates.fences, "find_fence", lambda _action: None)
+    monkeypatch.setattr(steps.node_certificates, "examine", lambda _action: None)
     inventory = make_inventory()
-    task = mock.Mock(args={"state": state}, check_mode=False, async_val=0)
-    action = es_certificates.ActionModule(task, *[mock.MagicMock()] * 5)
     made = plan({"staging": inventory["staging"]})
-    action.variables = {"inventory_hostname": "staging", "preflight_plan": made, "hostvars": inventory}
-    monkeypatch.setattr(action, "_find_needle", lambda _kind, path: path)
-    monkeypatch.setattr(action, "read_file", lambda path: Path(path).read_bytes())
-    monkeypatch.setattr(action, "run_module", lambda _arguments: {"changed": False})
-    (warning,) = action.run_on_posix()["warnings"]
+    task = make_task({"inventory_hostname": "staging", "preflight_plan": made, "hostvars": inventory})
+    monkeypatch.setattr(task, "_find_needle", lambda _kind, path: path)
+    monkeypatch.setattr(task, "read_file", lambda path: Path(path).read_bytes())
+    (warning,) = step(task)["warnings"]
     assert "authority-shared" in warning
 
 
@@ -157,10 +154,3 @@ def test_each_wrapper_of_the_example_plans_one_cluster_with_a_ca_of_its_own(tmp_
         assert make_authority(made["tls"]["ca"].removesuffix("/ca"), made["cluster_name"], check_mode=False)["changed"]
         plans.append(made)
     assert [CHECK(made, hostvars) for made in plans] == [[], []]
-
-
-@pytest.mark.parametrize("name", ["hosts.yml", "deploy_staging.yml"])
-def test_the_guide_shows_the_example(name: str) -> None:
-    lines = [line for line in (EXAMPLE / name).read_text().splitlines() if not line.startswith(("#", "---"))]
-    shown = re.sub(r"sha256:.*", "sha256:…", textwrap.indent("\n".join(lines), "    "))
-    assert shown in (ROOT / "docs/docsite/rst/guide_certificates.rst").read_text("utf-8")

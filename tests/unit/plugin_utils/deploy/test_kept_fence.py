@@ -4,23 +4,34 @@
 from __future__ import annotations
 
 import typing as t
+from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
+from ansible import constants
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals, host_calls
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import fence
 from tests.unit.module_utils.deploy.fence.test_fence import make_fence
 
 FENCE = make_fence(against={})
 OUTSIDE = {"deployed": {"nodes": [{"is_ours": True}]}}
 INSIDE = {"deployed": {"nodes": [{"is_ours": True}], "fence": FENCE}}
-PROMOTING = {"preflight_playbook": "promote", "promotion_fence": {"fence": FENCE}}
+PROMOTING, GIVING_UP = fence.Decision(FENCE, is_new=False), fence.Decision(None, is_new=False)
+
+
+@pytest.fixture(autouse=True)
+def _own_notes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(constants, "DEFAULT_LOCAL_TMP", str(tmp_path))
 
 
 def make_action(others: object, version: str = "26.1.0", platform: str = "linux", **variables: object) -> t.Any:
     """Return a task on es1. ``others``: what preflight has seen on the other hosts."""
-    hosts = {host: {"platform": platform, "nodes": []} for host in ("es1", "es2", "es3")}
+    hosts = {host: {"platform": platform, "nodes": [], "config_dir": "/etc"} for host in ("es1", "es2", "es3")}
     plan = {"version": version, "cluster_name": "orders", "hosts": hosts}
     return SimpleNamespace(
         host="es1", plan=plan, variables=variables, preflight_results=others, resolve=lambda value: value
@@ -32,12 +43,13 @@ def test_only_the_planned_hosts_whose_records_were_read_count() -> None:
     assert fence.collect_looks(action) == {"es1": OUTSIDE, "es2": INSIDE}
 
 
-def test_the_fence_that_was_seen_applies_until_promote_decides_on_another() -> None:
-    def find(playbook: str, decision: object) -> object:
-        return fence.find_fence(make_action({"es2": INSIDE}, preflight_playbook=playbook, promotion_fence=decision))
-
-    assert find("promote", None) == find("promote", {"skipped": True}) == find("site", {"fence": None}) == FENCE
-    assert find("promote", {"fence": None}) is None
+def test_the_fence_that_was_seen_applies_until_promote_decides_on_another(monkeypatch: pytest.MonkeyPatch) -> None:
+    action = make_action({"es2": INSIDE})
+    assert fence.find_fence(action) == FENCE
+    notes.keep(fence.DECISION, GIVING_UP)
+    assert fence.find_fence(action) is None
+    monkeypatch.setattr(ansible_internals, "identify_play", lambda: "a later play")
+    assert fence.find_fence(action) == FENCE
     assert fence.find_fence(make_action({}), {"es2": INSIDE}) == FENCE
 
 
@@ -52,25 +64,22 @@ def test_promote_fences_an_old_node_that_it_holds_or_would_hold(
     monkeypatch: pytest.MonkeyPatch, check_mode: bool, owner: str
 ) -> None:
     monkeypatch.setattr(fence, "find_hold_owner", {"es1": owner}.get)
-    action = make_action({})
-    action.variables = {"preflight_look": OUTSIDE, **PROMOTING}
+    notes.keep(fence.DECISION, PROMOTING)
+    action = make_action({}, preflight_look=OUTSIDE)
     assert fence.require_fence(action, check_mode=check_mode) == FENCE
 
 
 @pytest.mark.parametrize(
-    ("variables", "owner"),
-    [
-        ({"preflight_look": OUTSIDE}, "me"),
-        ({"preflight_look": OUTSIDE, **PROMOTING}, ""),
-        ({"preflight_look": INSIDE, **PROMOTING, "promotion_fence": {"fence": None}}, ""),
-    ],
+    ("look", "decision", "owner"), [(OUTSIDE, None, "me"), (OUTSIDE, PROMOTING, ""), (INSIDE, GIVING_UP, "")]
 )
 def test_no_other_node_crosses_the_fence_in_either_direction(
-    monkeypatch: pytest.MonkeyPatch, variables: dict[str, t.Any], owner: str
+    monkeypatch: pytest.MonkeyPatch, look: object, decision: fence.Decision | None, owner: str
 ) -> None:
+    if decision:
+        notes.keep(fence.DECISION, decision)
     monkeypatch.setattr(fence, "find_hold_owner", {"es1": owner}.get)
     with pytest.raises(TaskFailure, match="outside-fence"):
-        fence.require_fence(make_action({"es2": INSIDE}, **variables), check_mode=False)
+        fence.require_fence(make_action({"es2": INSIDE}, preflight_look=look), check_mode=False)
 
 
 def test_a_cluster_that_never_failed_over_gets_no_fence() -> None:
@@ -78,8 +87,8 @@ def test_a_cluster_that_never_failed_over_gets_no_fence() -> None:
 
 
 @pytest.mark.parametrize("failure", ["failed", "unreachable"])
-def test_a_record_that_cannot_be_read_is_not_taken_for_no_fence(failure: str) -> None:
+def test_a_record_that_cannot_be_read_is_not_taken_for_no_fence(monkeypatch: pytest.MonkeyPatch, failure: str) -> None:
     action = make_action({})
-    action.run_step = lambda *_step: {failure: True, "msg": "no answer"}
+    monkeypatch.setattr(host_calls, "call", Mock(side_effect=ModuleFailed({failure: True, "msg": "no answer"})))
     with pytest.raises(TaskFailure, match="no answer"):
         fence.require_fence(action, check_mode=False)

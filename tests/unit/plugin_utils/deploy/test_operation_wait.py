@@ -21,12 +21,14 @@ from tests.doubles.gossip.clusters import (
     inspect_hosts,
     make_plan,
 )
+from tests.doubles.steps import note_absent
 
 STALLED = ("Leader at=9000000", "Follower", "Follower")
 
 
 @pytest.fixture(autouse=True)
-def display(monkeypatch: pytest.MonkeyPatch) -> MagicMock:
+def display(monkeypatch: pytest.MonkeyPatch, tmp_path) -> MagicMock:
+    monkeypatch.setattr("ansible.constants.DEFAULT_LOCAL_TMP", str(tmp_path))
     made = MagicMock()
     monkeypatch.setattr(operation_wait, "Display", lambda: made)
     return made
@@ -38,10 +40,11 @@ def wait(
     """Return the result, and the hosts that were waited for as ``awaited``."""
     variables = {"ansible_play_hosts_all": hosts, "preflight_playbook": "rolling_restart", **more}
     action = MagicMock(plan=make_plan(), variables=variables, preflight_results=inspect_hosts(), resolve=lambda it: it)
+    note_absent(action.plan, t.cast("t.Any", variables.pop("absent", {})))
     gossip = (judge_logs if states == STALLED else judge)(*ask(*states, silence=FROZEN))
     answer = {"not_met": not_met, "ansible_facts": {"es_gossip": gossip}}
-    action.run_step = lambda _name, _arguments, make: {**answer, "awaited": sorted(make())}
-    return operation_wait.wait(action, {}, stopping, t.cast("t.Any", lambda awaited: awaited))
+    action.run_step = lambda _name, _arguments, make: {**answer, "awaited": sorted(make().awaited)}
+    return operation_wait.wait(action, {}, stopping)
 
 
 @pytest.mark.parametrize(
@@ -62,7 +65,7 @@ def wait(
 def test_a_node_is_not_awaited_before_the_restart_that_cures_it(
     hosts: list[str], stopping: list[str] | None, absent: dict[str, str], awaited: list[str]
 ) -> None:
-    assert wait(hosts, stopping, preflight_together={"absent": absent})["awaited"] == awaited
+    assert wait(hosts, stopping, absent=absent)["awaited"] == awaited
 
 
 def test_an_operator_who_accepts_an_outage_need_not_wait_for_other_voters() -> None:
@@ -93,25 +96,25 @@ def test_a_limit_is_advised_only_where_it_helps(states: list[str], stopping: lis
 def test_a_node_of_a_stalled_cluster_is_restarted_only_with_stop_cluster(
     states: t.Sequence[str], given: dict[str, str], not_met: str
 ) -> None:
-    together = {"absent": {"es2": "outside"}}
-    assert wait(["es2"], ["es2"], states, "no", preflight_together=together, **given)["not_met"] == not_met
+    absent = {"es2": "outside"}
+    assert wait(["es2"], ["es2"], states, "no", absent=absent, **given)["not_met"] == not_met
 
 
 @pytest.mark.parametrize(("stopping", "outside", "is_advised"), [(VOTERS, "es2", True), (["es4"], "es4", False)])
 def test_a_stall_excuses_no_stop_that_cannot_cure_it(stopping: list[str], outside: str, is_advised: bool) -> None:
-    together = {"absent": {outside: "outside"}}
-    not_met = wait(HOSTS, stopping, STALLED, "no", preflight_together=together, stop_cluster="orders")["not_met"]
+    absent = {outside: "outside"}
+    not_met = wait(HOSTS, stopping, STALLED, "no", absent=absent, stop_cluster="orders")["not_met"]
     assert not_met.endswith("--limit es2`") if is_advised else not_met == "no"
 
 
 def test_each_voter_that_stands_still_gets_the_command_for_its_restart() -> None:
-    together = {"absent": {"es2": "outside", "es3": "outside"}}
-    not_met = wait(HOSTS, HOSTS, STALLED, "no", preflight_together=together)["not_met"]
+    absent = {"es2": "outside", "es3": "outside"}
+    not_met = wait(HOSTS, HOSTS, STALLED, "no", absent=absent)["not_met"]
     assert re.findall(r"stop_cluster=orders --limit (\S+)`", not_met) == ["es2", "es3"]
 
 
 def test_a_replica_that_is_outside_can_have_its_turn_alone() -> None:
-    not_met = wait(HOSTS, HOSTS, NO_REPLICA, "no", preflight_together={"absent": {"es4": "outside"}})["not_met"]
+    not_met = wait(HOSTS, HOSTS, NO_REPLICA, "no", absent={"es4": "outside"})["not_met"]
     assert "`--limit es1,es2,es3`" in not_met
     assert not_met.endswith("If a restart may cure es4: the same command with `--limit es4`")
 

@@ -38,6 +38,8 @@ def check(given: dict[str, t.Any], sets_up: t.Sequence[str] = ALL, data: object 
         ({"backup_schedule": "daily", "admin_password": UNDEFINED}, "admin_password cannot be read"),
         ({"admin_password": "hunter2\n"}, "admin_password"),
         ({"admin_password": True}, "admin_password"),
+        ({"users": [{"name": "shop", "password": UNDEFINED}]}, "users cannot be read"),
+        ({"users": [{"name": "shop", "groups": ["writers"]}]}, "users, shop: a new cluster"),
         ({"users": "ops:hunter2"}, "users"),
         ({"users": [{"name": "ops", "pasword": "hunter2"}]}, "users"),
         ({"users": [{"name": "ops", "password": ""}]}, "users, entry 1"),
@@ -55,6 +57,8 @@ def test_what_the_deployment_does_not_need_may_be_undefined_or_wrong() -> None:
         check({"admin_password": UNDEFINED, "users": [{"password": UNDEFINED}], "backup_passphrase": UNDEFINED}) == ""
     )
     assert check({"users": "ops"}, data=FULL) == ""
+    assert check({"users": [{"name": "ops"}, {"name": "former", "state": "absent"}]}) == ""
+    assert check({"admin_user": "ann", "users": [{"name": "ann"}]}) == ""
 
 
 @pytest.mark.parametrize("failure", [{"failed": True, "msg": "no such time"}, TaskFailure("no such time")])
@@ -97,3 +101,11 @@ def test_group_vars_that_ansible_does_not_read_are_named(
 def test_a_heartbeat_that_would_run_in_the_background_is_refused(command: str, is_refused: bool) -> None:
     said = check({"backup_schedule": "daily", "backup_heartbeat": command})
     assert ("curl --fail 'https://" in said, "hunter2" in said) == (is_refused, False)
+
+
+def test_a_new_cluster_keeps_an_administrator_whose_password_is_known() -> None:
+    assert "ops is no administrator" in check({"admin_user": "ops"})
+    assert not check({"admin_user": "ops"}, data=FULL)
+    assert not check({"admin_user": "ops", "admin_password": "changeit"})
+    assert not check({"admin_user": "ops", "users": [{"name": "admin", "password": "of-admin"}]})
+    assert not check({"admin_user": "ops", "users": [{"name": "ops", "groups": ["$admins"]}]})

@@ -10,6 +10,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import overview
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.overview import DOUBTFUL, GOOD
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.findings import Protection
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import backups
 from tests.unit.module_utils.recovery.backup.test_lookup import NEW, OLD, listed
 
@@ -104,16 +105,14 @@ def test_the_host_that_is_furthest_behind_counts():
 
 
 def test_the_repository_overrules_the_times_of_the_hosts():
-    assert "at most 390 s" in summarize(backups.Protection(at_risk_s=390), es1=2.0)[0].value
-    unread = backups.read_protection([{"skipped": True}, {"unread": "no answer"}])
-    for protection in (backups.Protection(), unread):
+    assert "at most 390 s" in summarize(Protection(at_risk_s=390), es1=2.0)[0].value
+    unread = Protection(Problem("backup-storage", "the repository was not read", ""))
+    for protection in (Protection(), unread):
         assert "could cost all events" in summarize(protection, es1=2.0)[0].value
 
 
 def test_new_hosts_report_the_backup_that_the_repository_has():
-    facts = backups.summarize(
-        {"es1": {"last": {}}}, [], is_scheduled=True, protection=backups.Protection(backup_age_s=780)
-    )
+    facts = backups.summarize({"es1": {"last": {}}}, [], is_scheduled=True, protection=Protection(backup_age_s=780))
     assert [fact.value for fact in facts] == ["13 min ago in the repository", "13 min ago in the repository", "never"]
 
 
@@ -131,4 +130,4 @@ def test_new_hosts_report_the_backup_that_the_repository_has():
 def test_what_counts_as_backups_that_do_not_work(change, failed_job, faults):
     found = {"es1": {"last": {}, "jobs": {failed_job: {"code": "failed"}}}}
     schedules = {"es1": {"backup": "daily", "scavenge": "weekly", "continuous": "10s", "proof": "daily"}}
-    assert backups.list_faults(found, schedules, backups.Protection(None, 310, 60)._replace(**change)) == faults
+    assert backups.list_faults(found, schedules, Protection(None, 310, 60)._replace(**change)) == faults

@@ -17,17 +17,24 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common import m
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import DistributionError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, RunState
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import queries
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import (
     NEW,
     OLD,
     Gossip,
     Node,
+    Request,
     SourceChanged,
     Stalled,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import REHEARSE
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import module_progress, runs, terminal
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import (
+    host_calls,
+    module_progress,
+    runs,
+    terminal,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import limits, logins, notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import migration_hosts
@@ -285,7 +292,7 @@ def test_a_lost_connection_names_its_host() -> None:
 @pytest.fixture
 def source(tmp_path: Path) -> t.Iterator[migration_hosts.LinuxSource]:
     made = migration_hosts.LinuxSource(mock.Mock(), Node("old1/database", "/a.yaml", f"{tmp_path}/db", ""), mock.Mock())
-    with mock.patch.object(made._caller, "call", lambda _host, *given, **named: call_here(*given, **named)):
+    with mock.patch.object(host_calls, "call", lambda _action, *given, **named: call_here(*given, **named)):
         yield made
 
 
@@ -310,3 +317,8 @@ def test_the_work_of_a_node_that_cannot_be_seen_is_unknown(source: migration_hos
     with mock.patch.object(process_tree, "find_with_config", side_effect=[[], [threading.get_native_id()]]):
         assert source.measure_work() is None
         assert (source.measure_work() or activity.Usage()).cpu_s > 0
+
+
+def test_a_dry_run_sends_no_command_to_a_node() -> None:
+    with pytest.raises(ValueError, match="only GET"):
+        queries.ask("127.0.0.1:2113", None, [Request("POST", "/projection/a/command/disable")], check=True)

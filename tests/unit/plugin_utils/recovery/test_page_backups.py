@@ -3,13 +3,16 @@
 
 from __future__ import annotations
 
-from unittest.mock import MagicMock
-
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action.internal import es_jobs
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.backups import Fact
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import backups as backup_steps
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import restorable
+from tests.doubles.backup_steps import Play, play
 from tests.doubles.pages import Reader, backup, backups_page, span
+
+__all__ = ["play"]
 
 
 def list_marks(page):
@@ -69,15 +72,13 @@ def test_a_name_without_a_time_is_listed_but_not_drawn():
     assert list_marks(page) == []
 
 
-def test_the_action_names_the_hosts_that_were_not_read(tmp_path):
-    args = {"registered": "found", "report": str(tmp_path / "backups.html"), "spans": [span(2, 0)]}
-    task = MagicMock(args=args, async_val=0, check_mode=False, diff=False, delegate_to=None)
-    read = {"found": {"backups": [backup(1)], "last": {}, "jobs": {}}}
-    hostvars = {"es1": read, "es2": read, "es3": {}}
-    machine = {"nodes": [], "manager": None, "exporter": None}
-    plan = {"cluster_name": "orders", "hosts": dict.fromkeys(hostvars, machine), "endpoints": []}
-    action = es_jobs.ActionModule(task, *(MagicMock() for _ in range(5)))
-    action.run(task_vars={"preflight_plan": plan, "hostvars": hostvars, "ansible_play_hosts": ["es1"]})
+def test_the_step_names_the_hosts_that_were_not_read(tmp_path, play: Play):
+    notes.keep(restorable.SPANS, [span(2, 0)])
+    for host in ("es1", "es2"):
+        notes.keep(backup_steps.NOTED.of(host), {"backups": [backup(1)], "last": {}, "jobs": {}})
+    play.hosts, play.module.return_value = ["es1"], {"failed": True}
+    backup_steps.show_table(play.make_task())
+    backup_steps.write_report(play.make_task(eventstore_report=str(tmp_path / "backups.html")))
     said = Reader((tmp_path / "backups.html").read_text()).said
     assert said[said.index("Not checked") + 1 :][:3] == [
         "The backups and logs on es3",

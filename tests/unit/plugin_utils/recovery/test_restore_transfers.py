@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk i
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.blueprint import Blueprint
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.pieces import sample
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.node_restore import Measurement
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.plan import RestorePlan
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.run import CONTROLLER
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import transfer
@@ -30,7 +31,7 @@ KEYS = FIRST, SECOND, TABLE = ("db/first", "db/second", "index/table")
 class Site(Restore):
     """The node of es1 lacks the files that are not in its staging directory. Each file contains its key.
 
-    ``sealed``: the option delta with which the node has found them complete. ``reachable``: the hosts with a stream.
+    ``sealed``: the mode with which the node has found them complete. ``reachable``: the hosts with a stream.
     """
 
     def __init__(self, folder: Path) -> None:
@@ -63,17 +64,19 @@ class Site(Restore):
         with self.open().update_report(host) as report:
             report.blueprint = Blueprint("b", "orders", "26.1.0", "one", {}, pieces, indexed=indexed).pack()
 
-    def run(self, _host: str, _module: str, arguments: Result, *, check: bool = False) -> Result:
-        delta = arguments["delta"]
-        self.calls.append({**delta, "check": check})
-        if self.answers.get("es_restore") or check:
-            return {"cost": self.cost, **self.answers.get("es_restore", {})}
-        pieces = Blueprint.unpack(delta["blueprint"]).pieces
+    def answer(self, _host: str, function: str, arguments: Result) -> t.Any:
+        if function in self.answers:
+            return self.answers[function]
+        if function == "measure":
+            return Measurement(t.cast("t.Any", self.cost))
+        source, mode = arguments["source"], arguments["mode"]._asdict()
+        self.calls.append(mode)
+        pieces = Blueprint.unpack(source.blueprint).pieces
         missing = [key for key in (*pieces, *self.also_missing) if not (self.folder / key).exists()]
-        self.sealed = {} if missing else delta
-        local = missing if delta["is_local"] else []
+        self.sealed = {} if missing else mode
+        local = missing if source.is_local else []
         corrupt = [key for key in local if key not in pieces or Path(pieces[key].path).read_text() != key]
-        return {"progress": {"staging": self.staging, "missing": missing, "corrupt": corrupt}}
+        return {"staging": self.staging, "missing": missing, "corrupt": corrupt}
 
     def show(self, line: str) -> None:
         self.shown.append(line)
@@ -108,7 +111,7 @@ def test_each_file_comes_from_the_first_source_that_has_it_intact(site: Site) ->
     assert site.on().stage(is_relayed=False)
     assert (site.list_staged(), bool(site.sealed)) == (KEYS, True)
     assert [line.rpartition("/")[2] for line in site.shown] == ["es1-table on es1", "es2-second on es2"]
-    assert not any(call["discard"] or call["discard_index"] for call in site.calls)
+    assert not any(call["deletes_old_data"] or call["deletes_old_index"] for call in site.calls)
 
 
 def test_a_node_that_lacks_nothing_waits_for_no_source(site: Site) -> None:
@@ -116,14 +119,14 @@ def test_a_node_that_lacks_nothing_waits_for_no_source(site: Site) -> None:
     site.reachable.clear()
     site.decide(delete_index_on=["es1"])
     assert site.on().stage(is_relayed=False)
-    assert (site.sealed["discard_index"], site.sealed["discard"]) == (True, False)
-    site.answers["es_restore"] = {"changed": False}  # it is restored
+    assert (site.sealed["deletes_old_index"], site.sealed["deletes_old_data"]) == (True, False)
+    site.answers["stage"] = None  # it is restored
     assert site.on().stage(is_relayed=False)
 
 
 def test_a_node_that_another_run_restores_during_the_copy_is_done(site: Site, monkeypatch: pytest.MonkeyPatch) -> None:
     site.offer("es2")
-    monkeypatch.setattr(transfer, "copy_pieces", lambda *_any: site.answers.update(es_restore={"changed": False}) or [])
+    monkeypatch.setattr(transfer, "copy_pieces", lambda *_any: site.answers.update(stage=None) or [])
     assert site.on().stage(is_relayed=False)
 
 
@@ -141,10 +144,13 @@ def test_old_data_may_go_only_if_each_chunk_is_intact_somewhere(site: Site) -> N
     assert site.open().read_report("es1").awaited_files == {"es3": [SECOND, TABLE]}
     assert site.on("es3").relay()
     assert site.on().stage(is_relayed=True)
-    assert (site.list_staged(), {(call["only_kept"], call["discard"]) for call in site.calls}) == ((), {(True, False)})
+    assert (site.list_staged(), {(call["only_kept"], call["deletes_old_data"]) for call in site.calls}) == (
+        (),
+        {(True, False)},
+    )
     site.calls.clear()
     site.on().delete_old_data_and_stage()
-    assert (site.list_staged(), site.calls[0]["discard"]) == (KEYS, True)
+    assert (site.list_staged(), site.calls[0]["deletes_old_data"]) == (KEYS, True)
 
 
 def test_a_file_that_is_still_missing_after_the_copy_is_no_success(site: Site) -> None:
@@ -186,7 +192,7 @@ def test_the_old_index_is_deleted_for_a_rebuild_only_with_consent_and_if_that_he
         assert (site.sealed, bool(raised.value.remedies)) == ({}, outcome == "asks")
     else:
         assert site.on().stage(is_relayed=False)
-        assert (site.sealed["discard_index"], site.sealed["discard"]) == (outcome == "deleted", False)
+        assert (site.sealed["deletes_old_index"], site.sealed["deletes_old_data"]) == (outcome == "deleted", False)
         assert "rebuilds its index" in str(site.warnings)
 
 
@@ -228,10 +234,9 @@ def test_a_host_keeps_the_backup_only_if_it_has_room(site: Site) -> None:
     Database(site.folder / "data").write(500)
     name = back_up(site.folder / "data", site.folder, "1").name
     for obstacle in ("full", ""):
-        site.answers["es_restore"] = {"obstacle": obstacle}
+        site.answers["explain_no_room"] = obstacle
         is_kept = site.on().keep_backup(site.open().nodes[0])
         assert is_kept == (site.folder / "backups/orders" / name).exists() == (not obstacle) == (not site.warnings)
-        assert site.calls[-1]["check"]
 
 
 def test_no_index_is_given_up_while_a_chunk_is_corrupt_too(site: Site) -> None:

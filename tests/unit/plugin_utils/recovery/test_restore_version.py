@@ -10,20 +10,21 @@ from unittest.mock import Mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action.internal import es_preflight
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, read_remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import all_machines
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import undo
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.plan import RestorePlan
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import other_logs
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_line import parse_command_line
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import restore_version
-from tests.advice import Command, read_advice
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps.requirements import _require_stop
+from tests.doubles.arguments import parse_command_line
+from tests.doubles.steps import make_task
+from tests.support.advice import Command, read_advice
 from tests.unit.module_utils.recovery.restore.choice.test_undo import EARLIER, FIRST, Cluster
-from tests.unit.plugin_utils.recovery import test_restore_steps
+from tests.unit.plugin_utils.steps import test_restore_tasks
 
+use_own_notes = test_restore_tasks.use_own_notes
 OLD, NEW = "26.0.3", "26.1.0"
 PLAN = plan({"es1": {"eventstore_int_ip": "10.0.0.1", "eventstore_version": OLD, "eventstore_tls": "insecure"}})
 
@@ -38,14 +39,14 @@ def list_calls(work: t.Any, last: str, *, typed: str = OLD, is_installed: bool =
     look = {"last_versions": {"es": last} if last else {}, "software_installed": is_installed}
     action = SimpleNamespace(variables={"preflight_look": look}, run_step=run_step)
     run = SimpleNamespace(cluster=PLAN, host="es1", request=SimpleNamespace(clone_of="", is_dry_run=False))
-    work(action, run, {"last_version": typed})
+    work(action, run, typed)
     return calls
 
 
 @pytest.mark.parametrize("last", [NEW, ""])
 def test_the_configuration_is_tried_before_the_stop_and_written_before_the_start(last: str) -> None:
     assert list_calls(restore_version.install, last) == [("es_config", True)]
-    assert list_calls(restore_version.install, last, is_installed=False) == [("es_machine", False), ("es_config", True)]
+    assert list_calls(restore_version.install, last, is_installed=False) == [("es_step", False), ("es_config", True)]
     assert list_calls(restore_version.configure, last) == [("es_config", False)]
 
 
@@ -56,12 +57,11 @@ def test_a_restore_in_the_same_version_writes_no_configuration(last: str, typed:
 
 
 @pytest.mark.parametrize("fails", [False, True])
-def test_the_steps_of_a_restore_do_that_work(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, fails: bool) -> None:
+def test_the_steps_of_a_restore_do_that_work(monkeypatch: pytest.MonkeyPatch, fails: bool) -> None:
     monkeypatch.setattr(restore_version, "build_config_entries", lambda _machine: [])
     answers = {"es_config": {"changed": True, "failed": fails, "msg": "unknown option"}}
-    cluster = test_restore_steps.Cluster(tmp_path, RestorePlan("H", is_approved=True), answers)
+    cluster = test_restore_tasks.Cluster(answers=answers, preflight_last_version="1")
     cluster.variables["preflight_look"] = {"last_versions": {"db": "2"}}
-    cluster.hosts[0]._options["checks"].update(last_version="1", playbook="restore")
     if fails:
         with pytest.raises(ModuleFailed, match="unknown option"):
             cluster.run()
@@ -72,16 +72,14 @@ def test_the_steps_of_a_restore_do_that_work(tmp_path: Path, monkeypatch: pytest
 
 
 def test_only_the_dry_run_passes_while_the_other_version_runs() -> None:
-    gossip = {"members": [{"name": "es1/database", "es_version": NEW}]}
+    gossip: t.Any = {"members": [{"name": "es1/database", "es_version": NEW}]}
     other = {"code": "log-deleted"}
-    problems, warnings = [*all_machines.check_running_versions(gossip, PLAN), other], list[str]()
-    variables = {"ansible_play_hosts_all": ["es1"]}
-    action: t.Any = SimpleNamespace(plan=PLAN, _task=SimpleNamespace(check_mode=True), variables=variables)
-    require_stop: t.Any = es_preflight.ActionModule._require_stop
-    assert require_stop(action, problems, gossip, warnings) == [other]
-    assert "The real run needs all nodes to be stopped" in warnings[0]
-    action._task.check_mode = False
-    refusal, kept = require_stop(action, problems, gossip, warnings)
+    problems: t.Any = [*all_machines.check_running_versions(gossip, PLAN), other]
+    task = make_task({"ansible_play_hosts_all": ["es1"], "preflight_plan": PLAN}, check=True)
+    assert _require_stop(task, problems, gossip) == [other]
+    assert "The real run needs all nodes to be stopped" in task.passed_on["warnings"][0]
+    task._task.check_mode = False
+    refusal, kept = _require_stop(task, problems, gossip)
     assert (refusal["code"], kept) == ("other-version", other)
     assert f"cluster.stop -e eventstore_version={NEW} -e stop_cluster=cluster1`, then the same" in refusal["hint"]
     typed = ["eventstore.cluster.restore", "-e", "backup_name=B"]
@@ -101,12 +99,11 @@ def read_commands(text: str, typed: list[str]) -> t.Sequence[Command]:
 @pytest.mark.parametrize("check_mode", [False, True])
 @pytest.mark.parametrize("lost", [[], ["es2"]])
 def test_a_restore_with_a_limit_is_not_told_to_stop_the_nodes_that_it_needs(check_mode: bool, lost: list[str]) -> None:
-    gossip = {"members": [{"name": "es1/database", "es_version": NEW}]}
+    gossip: t.Any = {"members": [{"name": "es1/database", "es_version": NEW}]}
     problems = all_machines.check_running_versions(gossip, PLAN)
     planned = {**PLAN, "hosts": {"es1": {}, "es2": {}}, "lost": lost}
-    variables = {"ansible_play_hosts_all": ["es1"]}
-    action: t.Any = SimpleNamespace(plan=planned, _task=SimpleNamespace(check_mode=check_mode), variables=variables)
-    is_unchanged = es_preflight.ActionModule._require_stop(action, problems, gossip, []) == problems
+    task = make_task({"ansible_play_hosts_all": ["es1"], "preflight_plan": planned}, check=check_mode)
+    is_unchanged = _require_stop(task, problems, gossip) == problems
     assert is_unchanged is not bool(lost)
 
 
@@ -143,7 +140,7 @@ def test_the_new_configuration_keeps_the_fence_of_a_promotion() -> None:
     look = {"last_versions": {"es": NEW}, "deployed": {"fence": {"name": "site-b"}}}
     action: t.Any = SimpleNamespace(variables={"preflight_look": look}, run_step=lambda _name, given, **_how: given)
     run: t.Any = SimpleNamespace(cluster=plan({"es1": given}), host="es1", request=SimpleNamespace(clone_of=""))
-    (written,) = restore_version.configure(action, run, {"last_version": OLD})
+    (written,) = restore_version.configure(action, run, OLD)
     assert written["files"][0]["options"].get("CertificateReservedNodeCommonName") == "site-b"
 
 
@@ -158,12 +155,12 @@ def test_a_manager_replaces_the_service_of_a_stopped_node(runs: bool, check: boo
     old = plan({"es1": {"eventstore_int_ip": "10.0.0.1", "eventstore_version": "5.0.11"}})
     run: t.Any = SimpleNamespace(cluster=old, host="es1", request=SimpleNamespace(clone_of=""))
     run.request.is_dry_run = False
-    restore_version.replace_services(action, run, {"last_version": "5.0.11"}, {}, check=check)
+    restore_version.replace_services(action, run, "5.0.11", {}, check=check)
     calls = action.run_step.call_args_list
     assert [(call.args[0], call.kwargs["check"]) for call in calls] == [(name, check) for name in expected]
     run.request.is_dry_run = check
-    restore_version.install(action, run, {"last_version": "5.0.11"})
-    action.run_step.assert_any_call("es_machine", {"parts": ["software"]})  # which has the manager's program
+    restore_version.install(action, run, "5.0.11")
+    action.run_step.assert_any_call("es_step", {"run": "deploy.install_software"})  # with the manager
 
 
 @pytest.mark.parametrize(("other", "removed"), [({}, ["es"]), ({"running": True}, ["es"]), ({"is_ours": False}, [])])
@@ -173,10 +170,10 @@ def test_a_version_without_managers_removes_its_own(other: dict[str, bool], remo
     action: t.Any = SimpleNamespace(variables={"preflight_look": look}, run_step=lambda _name, given, **_how: given)
     new = plan({"es1": {"eventstore_int_ip": "10.0.0.1", "eventstore_version": NEW}})
     run: t.Any = SimpleNamespace(cluster=new, host="es1", request=SimpleNamespace(clone_of=""))
-    calls = restore_version.replace_services(action, run, {"last_version": NEW}, {}, check=False)
+    calls = restore_version.replace_services(action, run, NEW, {}, check=False)
     assert [call["name"] for call in calls if call.get("state") == "absent"] == removed
     assert "files" in calls[-1]
-    assert restore_version.runs_former_manager(action, run, {"last_version": NEW}) == ("running" in other)
+    assert restore_version.runs_former_manager(action, run, NEW) == ("running" in other)
 
 
 def test_the_files_are_written_if_an_interrupted_run_has_removed_the_manager() -> None:
@@ -185,5 +182,5 @@ def test_the_files_are_written_if_an_interrupted_run_has_removed_the_manager() -
     action: t.Any = SimpleNamespace(variables={"preflight_look": look}, run_step=lambda _name, given, **_how: given)
     new = plan({"es1": {"eventstore_int_ip": "10.0.0.1", "eventstore_version": NEW}})
     run: t.Any = SimpleNamespace(cluster=new, host="es1", request=SimpleNamespace(clone_of=""))
-    (written,) = restore_version.replace_services(action, run, {"last_version": NEW}, {}, check=False)
+    (written,) = restore_version.replace_services(action, run, NEW, {}, check=False)
     assert (written["version"], len(written["files"])) == (NEW, 1)

@@ -20,7 +20,6 @@ from unittest import mock
 import pytest
 from ansible.plugins.loader import become_loader, get_shell_plugin
 
-from ansible_collections.eventstore.cluster.plugins.action.internal import es_inspect
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     CorruptionError,
@@ -30,9 +29,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import inspection
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.pieces import sample
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import channels, transfer
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import inspect
 from tests.doubles import logs
 from tests.doubles.corruption import flip
 from tests.doubles.database import Database, back_up, sign
@@ -441,14 +442,13 @@ def test_an_export_over_a_stream_has_each_readable_event_once_or_nothing(tmp_pat
         writer.write(b"s", number, text.encode())
     with open(writer.close() / "chunk-000000.000000", "r+b") as chunk:
         os.pwrite(chunk.fileno(), bytes(4 * (fault == "record")), 128 + positions[50])
-    params = {name: option.get("default") for name, option in es_inspect.ARGUMENTS.items()}
-    params |= {"cluster": "orders", "path": str(tmp_path), "data": [str(tmp_path)], "since": "0", "export": "file"}
+    request = inspection.Request("orders", str(tmp_path), [str(tmp_path)], since="0", exports=True)
     login = 'eval "$0" | dd bs=4096 count=200 2>/dev/null' if fault == "connection" else None
     file = io.BytesIO()
-    export = es_inspect._Export(file)
-    result = export.receive(transfer.End("es2", lambda: stream(login)), params)
+    export = inspect._Export(file)
+    result = export.receive(transfer.End("es2", lambda: stream(login)), request)
     assert [json.loads(line)["data"] for line in file.getvalue().splitlines()] == texts[:count]
-    assert (result["summary"]["events"] if result else 0) == export.count == count
+    assert (result.summary["events"] if result else 0) == export.count == count
 
 
 # ----------------------------------------------------------------------------------------------------------------------

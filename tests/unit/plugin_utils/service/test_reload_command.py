@@ -17,3 +17,10 @@ def test_sudo_is_used_only_if_the_task_has_used_it(become: bool | None, flag: st
     task.get_play.return_value.hosts = ["db"]
     roster = reloads.Roster.of(task, {"ansible_play_batch": ["es1"], "ansible_inventory_sources": ["hosts.yml"]}, "es1")
     assert f"`ansible --inventory=hosts.yml db{flag} -m " in peer_verdict.advise_to_reload("es", roster.ansible)
+
+
+def test_the_command_has_a_fork_for_each_host() -> None:
+    task = mock.MagicMock(become=None, delegate_to=None, throttle=0, args={})
+    task.get_play.return_value.hosts = ["db"]
+    variables = {"ansible_play_batch": ["es1"], "ansible_play_hosts": ["es1", "es2", "es3"], "ansible_forks": 1}
+    assert reloads.Roster.of(task, variables, "es1").ansible == "ansible db --forks=3"

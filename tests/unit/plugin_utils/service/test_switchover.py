@@ -15,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import handover, preparation
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.preparation import HandedOver
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.admin_login import AdminLogin
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service import switchover
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import Batch, Operator
@@ -224,7 +225,13 @@ def test_a_password_is_not_usable_if_the_leader_alone_refuses_it(
 
 
 def make_operator(**variables: object) -> Operator:
-    return Operator(variables, SimpleNamespace(template=lambda value: value))
+    login = AdminLogin(
+        *(
+            str(variables.get(f"eventstore_admin_{name}", default))
+            for name, default in (("user", "admin"), ("password", ""))
+        )
+    )
+    return Operator(variables, SimpleNamespace(template=lambda value: value), login)
 
 
 def test_only_the_named_groups_may_skip_events() -> None:

@@ -114,7 +114,7 @@ def test_meanwhile_it_is_told_who_is_not_in_sync(size, monkeypatch):
     monkeypatch.setattr(restart_progress.query, "ask", lambda *_asked: views)
     given = {"endpoints": [f"10.0.0.{number}:2113" for number in (1, 2, 3)], "cluster_size": size}
     with restart_progress.show_progress(given, "node1"):
-        assert said.get(timeout=10) == "node1: n3 is not up yet"
+        assert said.get(timeout=10) == "While node1 restarts: n3 is not up yet"
 
 
 @pytest.mark.parametrize("given", [{"endpoints": ["x"]}, {"endpoints": ["10.0.0.1:1"], "cluster_size": "three"}])

@@ -13,6 +13,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_backup, node_copy
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import LogQuery
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import transfer
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import backups
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import open_mirror
@@ -68,9 +69,8 @@ def test_backups_are_listed_and_the_last_one_is_noted(backup: Backup) -> None:
     host.add_junction(f"{STORE}\\latest", THERE)
     with open_mirror(host) as mirror:
         backups.WindowsMachine(mirror).note(backup, mirror.mount_file("d:\\db\\writer.chk").parent, 0)
-    brief = backups.describe_backups(host, {"data": "d:\\db", "path": PATH, "cluster": "orders", "brief": True})
-    assert (brief["last"]["backup"]["name"], brief["backups"]) == (NAME, [])
-    whole = backups.describe_backups(host, {"data": None, "path": PATH, "cluster": "orders", "brief": False})
+    whole = backups.describe_backups(host, LogQuery("orders", PATH, ["d:\\db"]))
+    assert whole["last"]["backup"]["name"] == NAME
     assert [entry["name"] for entry in whole["backups"]] == [NAME]
 
 

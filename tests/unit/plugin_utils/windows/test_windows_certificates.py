@@ -4,14 +4,14 @@
 from __future__ import annotations
 
 import os
-import typing as t
 from pathlib import Path
 from unittest import mock
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, HostError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed, placement
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates.sets import Certificates
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import certificates
 from tests.unit.module_utils.database.listings import sort_listings
 from tests.unit.plugin_utils.windows.in_memory import MemoryHost
@@ -41,25 +41,32 @@ def test_the_key_and_the_copies_of_another_node_stay() -> None:
     assert (found["removable"], len(found["kept"])) == ([], 3)
 
 
-def install_new(task: certificates.Task) -> dict[str, t.Any]:
-    """Stand in for es_certificates, which is to install the set "new"."""
-    directory = task.params["directory"]
-    result = {
-        "changed": installed.read(directory) != dict.fromkeys(NAMES, "new"),
-        "is_private": installed.is_private(directory, (-1, -1)),
-    }
-    if task.params["state"] != "present":
-        return {**result, "fault": f"{directory}/node.key"}
-    if result["changed"]:
-        installed.refuse_removal(directory, dict.fromkeys(NAMES, "new"))
-    Path(directory, "ca").mkdir(parents=True, exist_ok=True)
+def examine_copy(place: placement.Place) -> placement.Examination:
+    is_private = installed.is_private(place.directory, (-1, -1))
+    files = Certificates(installed.read(place.directory), "")
+    return placement.Examination(None, files, f"{place.directory}/node.key", is_private, {})
+
+
+def install_new(place: placement.Place, _supply: object, *, check: bool) -> placement.Replacement:
+    """Stand in for the replacement on Linux, which is to install the set "new"."""
+    del check
+    is_changed = installed.read(place.directory) != dict.fromkeys(NAMES, "new")
+    if is_changed:
+        installed.refuse_removal(place.directory, dict.fromkeys(NAMES, "new"))
+    Path(place.directory, "ca").mkdir(parents=True, exist_ok=True)
     for name in NAMES:
-        Path(directory, name).write_text("new")
-    return result
+        Path(place.directory, name).write_text("new")
+    return placement.Replacement(is_changed, None, {})
 
 
-def manage(host: MemoryHost, state: str = "present") -> dict[str, t.Any]:
-    return certificates.manage(host, {"directory": CERTS, "state": state}, install_new)
+def replace(host: MemoryHost) -> bool:
+    with mock.patch.object(placement, "replace", install_new):
+        return certificates.replace(host, placement.Place(CERTS), placement.Supply(Certificates({}, ""))).is_changed
+
+
+def examine(host: MemoryHost) -> placement.Examination:
+    with mock.patch.object(placement, "examine", examine_copy):
+        return certificates.examine(host, placement.Place(CERTS))
 
 
 @pytest.mark.parametrize(
@@ -74,10 +81,10 @@ def manage(host: MemoryHost, state: str = "present") -> dict[str, t.Any]:
 )
 def test_only_the_new_set_remains_and_a_dry_run_changes_nothing(before: dict[str, bytes]) -> None:
     host = MemoryHost(before, check_mode=True)
-    assert manage(host)["changed"]
+    assert replace(host)
     assert host.files == before
     host.check_mode = False
-    assert manage(host)["changed"]
+    assert replace(host)
     assert (host.files, host.list_names("c:\\es")) == (make_set(CERTS, b"new"), ["certs"])
     assert any(path.startswith(FRESH) for path in host.changed) is (f"{FRESH}\\node.key" not in before)
 
@@ -86,7 +93,7 @@ def test_only_the_new_set_remains_and_a_dry_run_changes_nothing(before: dict[str
 def test_a_query_reads_the_set_that_a_node_would_get_and_changes_nothing(directory: str) -> None:
     before = {**make_set(directory, b"new"), **make_set(OLD, b"old")}
     host = MemoryHost(before)
-    assert manage(host, "checked") == {"changed": False, "is_private": False, "fault": f"{CERTS}\\node.key"}
+    assert examine(host) == (None, (dict.fromkeys(NAMES, "new"), ""), f"{CERTS}\\node.key", False, {})
     assert host.files == before
 
 
@@ -103,15 +110,15 @@ def test_a_query_reads_the_set_that_a_node_would_get_and_changes_nothing(directo
 def test_a_key_is_private_if_only_the_service_and_administrators_can_read_it(sddl: str, is_private: bool) -> None:
     host = MemoryHost({**make_set(CERTS, b"new"), **make_set(OLD, b"old")})
     host.permissions[CERTS] = sddl
-    assert (manage(host), host.changed) == ({"changed": False, "is_private": is_private}, [])
+    assert (examine(host).is_usable, replace(host), host.changed) == (is_private, False, [])
 
 
 def test_the_service_cannot_change_its_certificates_and_their_parent_is_not_created() -> None:
     host = MemoryHost()
     with pytest.raises(ConfigError, match="its parent directory is missing"):
-        manage(host)
+        replace(host)
     host.add_directories("c:\\es")
-    manage(host)
+    replace(host)
     assert host.permissions == {CERTS: PRIVATE}
 
 
@@ -119,7 +126,7 @@ def test_no_key_is_sent_to_a_drive_without_permissions() -> None:
     host = MemoryHost(make_set(CERTS, b"old"))
     host.answers["EsAcl"] = "SDDL:O:WDD:(A;;FA;;;WD)"
     with pytest.raises(ConfigError, match="the key was not sent"):
-        manage(host)
+        replace(host)
     assert (host.changed, host.list_names("c:\\es")) == ([], ["certs"])
 
 
@@ -127,12 +134,8 @@ def test_the_old_set_is_kept_if_the_new_one_cannot_take_its_place() -> None:
     host = MemoryHost(make_set(CERTS, b"old"))
     host.errors["EsMove", FRESH] = 112
     with pytest.raises(HostError):
-        manage(host)
+        replace(host)
     assert host.files == {**make_set(OLD, b"old"), **make_set(FRESH, b"new")}
-
-
-def test_without_a_directory_the_host_is_not_asked() -> None:
-    assert certificates.manage(MemoryHost(), {"directory": None}, lambda task: task.params) == {"directory": None}
 
 
 def test_keys_stay_in_memory_where_the_controller_allows_it(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
@@ -147,15 +150,15 @@ def test_a_key_in_a_subdirectory_is_not_removed(check_mode: bool) -> None:
     key = {f"{CERTS}\\ca\\old\\private\\ca.pem": b"-----BEGIN PRIVATE KEY-----"}
     host = MemoryHost({**make_set(CERTS, b"old"), **key}, check_mode=check_mode)
     with pytest.raises(ConfigError, match=r"ca\.pem, which would be removed"):
-        manage(host)
+        replace(host)
     assert not host.changed
-    assert manage(host, "tried")["fault"]
+    assert examine(host).fault
 
 
 def test_no_subdirectory_is_read_if_nothing_changes() -> None:
     host = MemoryHost({**make_set(CERTS, b"new"), f"{CERTS}\\ca\\private\\ca.key": b""})
     with mock.patch.object(host, "look", wraps=host.look) as read:
-        assert not manage(host)["changed"]
+        assert not replace(host)
     assert "node.key" in str(read.mock_calls)
     assert "private" not in str(read.mock_calls)
 
@@ -165,8 +168,8 @@ def test_no_subdirectory_is_read_if_nothing_changes() -> None:
 def test_a_nested_key_is_removed_only_if_the_new_set_has_it(place: str, check_mode: bool) -> None:
     files, key = {**make_set(place, b"old"), **make_set(OLD, b"older")}, f"{place}\\ca\\saved\\ca.key"
     with pytest.raises(ConfigError, match=r"ca\.key, which would be removed"):
-        manage(MemoryHost({**files, key: b"old"}, check_mode=check_mode))
-    assert manage(MemoryHost({**files, key: b"new"}, check_mode=check_mode))["changed"]
+        replace(MemoryHost({**files, key: b"old"}, check_mode=check_mode))
+    assert replace(MemoryHost({**files, key: b"new"}, check_mode=check_mode))
 
 
 def test_a_subdirectory_with_a_key_is_found_between_certificates(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -174,5 +177,5 @@ def test_a_subdirectory_with_a_key_is_found_between_certificates(monkeypatch: py
     more = {"a.crt": b"", "old\\ca.pem": b"-----BEGIN PRIVATE KEY-----", "z.crt": b""}
     host = MemoryHost(make_set(CERTS, b"old") | {f"{CERTS}\\ca\\{name}": content for name, content in more.items()})
     with pytest.raises(ConfigError, match=r"ca\.pem, which would be removed"):
-        manage(host)
+        replace(host)
     assert not host.changed

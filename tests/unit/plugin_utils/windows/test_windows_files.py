@@ -15,11 +15,9 @@ from tests.unit.plugin_utils.windows.in_memory import MemoryHost
 ONE, OTHER, THIRD = "c:\\es\\one", "c:\\es\\other", "c:\\es\\third"
 
 
-@pytest.mark.parametrize("is_asked", [True, False])
-def test_the_result_names_the_backup(is_asked: bool) -> None:
+def test_the_result_names_the_backup() -> None:
     host = MemoryHost({ONE: b"old"})
-    file = Desired(ONE, "new", {"changed": True}, "", "", needs_backup=not is_asked)
-    (result,) = files.replace(files.Task(host, {"backup": is_asked}), [file])
+    (result,) = files.replace(files.Task(host, {"backup": True}), [Desired(ONE, "new", {"changed": True}, "", "")])
     assert host.files == {ONE: b"new", result["backup_file"]: b"old"}
 
 

@@ -9,10 +9,10 @@ import typing as t
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import DistributionError, HostError
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.host_updates import HostUpdates
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import patches
 from tests.unit.plugin_utils.windows.in_memory import MemoryHost
 
-PARAMS = {"update": False, "reboot_timeout": 0, "installed": None, "verify": False}
 OFFERED = {"updates": {"id": {"title": "KB1"}}}
 PENDING = {"reboot_required": True}
 Result = dict[str, t.Any]
@@ -23,7 +23,7 @@ class Host(MemoryHost):
 
     has_collection = True
 
-    def patch(self, found: Result, **params: t.Any) -> Result:
+    def answer_with(self, found: Result) -> patches.Step:
         def run(name: str, arguments: Result) -> Result:
             self.steps.append(
                 "reboot" if name.endswith("win_reboot") or arguments.get("reboot") else arguments["state"]
@@ -32,7 +32,13 @@ class Host(MemoryHost):
 
         self.steps = list[str]()
         self.answers.setdefault("EsKey", "ABSENT")
-        return patches.install_updates(self, {**PARAMS, **params}, run)
+        return run
+
+    def patch(self, found: Result, *, installs: bool = True, check: bool = False) -> HostUpdates:
+        return patches.update(self, self.answer_with(found), installs=installs, check=check)
+
+    def reboot(self, found: Result, *installed: str) -> None:
+        patches.reboot(self, self.answer_with(found), 60, installed)
 
 
 @pytest.fixture
@@ -45,10 +51,10 @@ def host(monkeypatch: pytest.MonkeyPatch) -> Host:
 
 def test_only_updates_and_reboots_need_the_collection(host: Host) -> None:
     host.has_collection = False
-    assert (patches.check_collection([]), host.patch({}, verify=True)["changed"]) == (None, False)
-    for params in ({"update": True}, {"reboot_timeout": 60}):
+    assert (patches.check_collection([]), host.patch({}, installs=False).updates) == (None, [])
+    for work in (host.patch, host.reboot):
         with pytest.raises(HostError, match="without the collection"):
-            host.patch({}, **params)
+            work({})
 
 
 def test_a_controller_without_any_collection_of_that_namespace_lacks_it_too(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -72,27 +78,26 @@ def test_a_controller_without_any_collection_of_that_namespace_lacks_it_too(monk
 def test_updates_never_reboot_a_host_and_wait_for_a_pending_reboot(
     host: Host, found: Result, check_mode: bool, steps: list[str], updates: list[str], later: list[str]
 ) -> None:
-    host.check_mode = check_mode
-    result = host.patch(found, update=True)
-    assert (host.steps, result["updates"], result["after_reboot"]) == (["searched", *steps], updates, later)
-    assert (result["changed"], bool(result["reboot"])) == (bool(updates), bool(later))
+    result = host.patch(found, check=check_mode)
+    assert (host.steps, result.updates, result.after_reboot) == (["searched", *steps], updates, later)
+    assert bool(result.reboot) == bool(later)
 
 
 def test_a_dry_run_does_not_reboot(host: Host) -> None:
     for host.check_mode, steps in ((True, []), (False, ["reboot"])):
-        assert (host.patch({}, reboot_timeout=60)["changed"], host.steps) == (True, steps)
+        host.reboot({})
+        assert host.steps == steps
 
 
 def test_an_update_that_the_reboot_has_undone_fails_and_a_newer_one_does_not(host: Host) -> None:
-    host.patch(OFFERED, reboot_timeout=60, installed=["KB0"])
+    host.reboot(OFFERED, "KB0")
     with pytest.raises(DistributionError, match="KB1"):
-        host.patch(OFFERED, reboot_timeout=60, installed=["KB1"])
+        host.reboot(OFFERED, "KB1")
 
 
-def test_a_host_that_still_asks_for_a_reboot_fails_the_verification(host: Host) -> None:
+def test_a_host_can_ask_for_a_reboot_without_updates(host: Host) -> None:
     host.answers["EsKey"] = "KEY"
-    with pytest.raises(DistributionError, match="still has to reboot"):
-        host.patch({}, verify=True)
+    assert "Windows Update asks for it" in host.patch({}, installs=False).reboot
 
 
 @pytest.mark.parametrize(
@@ -100,4 +105,4 @@ def test_a_host_that_still_asks_for_a_reboot_fails_the_verification(host: Host) 
 )
 def test_each_kind_of_failure_fails_the_task(host: Host, found: Result) -> None:
     with pytest.raises(DistributionError, match="has failed"):
-        host.patch(found, update=True)
+        host.patch(found)

@@ -13,6 +13,10 @@ from unittest.mock import ANY
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.describe import (
+    Installed,
+    describe_unknown,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import foreign, network, script, urlacl
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows.answers import Ran
@@ -47,7 +51,12 @@ def planned(**variables: t.Any) -> dict[str, t.Any]:
         **{"ansible_connection": "winrm", "eventstore_cluster_dns": "c.local", "eventstore_archive": "es.zip"},
         **variables,
     }
-    made = plan({f"node{n}": {"eventstore_int_ip": f"192.168.1.{10 + n}", **group} for n in (1, 2, 3)})
+    made = plan(
+        {
+            f"node{n}": {"eventstore_version": "3.4.0", "eventstore_int_ip": f"192.168.1.{10 + n}", **group}
+            for n in (1, 2, 3)
+        }
+    )
     return {**made["hosts"]["node1"], "dns": made["dns"], "provider": made["provider"]}
 
 
@@ -161,6 +170,7 @@ def test_a_machine_that_can_run_its_part_has_no_problem() -> None:
             }
         ],
         **{
+            "variable_records": {},
             "last_versions": {},
             "full_stop_mark": MARK,
             "full_stop_begun": False,
@@ -458,6 +468,12 @@ def test_a_replaced_service_must_not_start_a_second_node_at_boot(host: Host, mod
     found = host.inspect()
     assert found["others"] == ({"database": "store"} if mode else {})
     assert [advice in problem["hint"] for problem in found["problems"]] == [True] * bool(advice)
+
+
+def test_a_foreign_node_may_name_its_file_by_a_relative_path(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    node = describe_unknown(Installed("database", "es", "store", "es.yaml", False, True, True, None), "unreadable")
+    monkeypatch.setattr(preflight.record, "read_record", lambda *_arguments: {"nodes": [node], "managers": []})
+    assert host.inspect()["variable_records"] == {}
 
 
 def test_only_start_empty_may_leave_data_behind(host: Host) -> None:

@@ -13,20 +13,18 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import node_restore
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import restore
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import open_mirror
+from tests.doubles import restored_node
 from tests.unit.plugin_utils.windows.in_memory import MemoryHost
 
 CONFIG = "c:\\es\\database.yaml"
 DATA = {"d:\\db\\writer.chk": bytes(8), "d:\\db\\notes.txt": b"mine", "d:\\db\\index\\indexmap": b"map"}
-PARAMS = {
-    **{"name": "n", "state": "checked", "path": "d:\\backups", "cluster": {"name": "c"}, "version": "26.1.0"},
-    **{"data": "d:\\db", "index": None, "config": CONFIG, "history": "", "environment": {}},
-}
+ORDER = restored_node.make_order(path="d:\\backups", data="d:\\db", config=CONFIG)
 
 
 @contextlib.contextmanager
 def open_node(files: dict[str, bytes], index: str = "d:\\db\\index", **given: t.Any) -> t.Iterator[restore.WindowsNode]:
     with open_mirror(MemoryHost(files)) as mirror:
-        yield restore.WindowsNode(mirror, {**PARAMS, **given}, mirror.mount("d:\\db"), mirror.mount(index))
+        yield restore.WindowsNode(mirror, ORDER._replace(**given), mirror.mount("d:\\db"), mirror.mount(index))
 
 
 @pytest.mark.parametrize(
@@ -58,10 +56,10 @@ def test_an_index_directory_with_other_files_is_refused() -> None:
         (CONFIG, b"Archive: {Enabled: true}", True),
         (CONFIG, b"- a", None),
         ("c:\\es\\absent", b"", False),
-        (None, b"", False),
+        ("", b"", False),
     ],
 )
-def test_an_archive_is_found_in_the_file_or_in_the_plan(config: str | None, text: bytes, is_on: bool | None) -> None:
+def test_an_archive_is_found_in_the_file_or_in_the_plan(config: str, text: bytes, is_on: bool | None) -> None:
     with open_node({CONFIG: text}, config=config) as node:
         assert node.read_settings().is_on("Archive.Enabled") is is_on
         assert node.read_settings({"Archive": {"Enabled": True}}).is_on("Archive.Enabled")
@@ -69,28 +67,28 @@ def test_an_archive_is_found_in_the_file_or_in_the_plan(config: str | None, text
 
 @pytest.mark.parametrize(
     ("config", "notes"),
-    [(CONFIG, [f"{CONFIG}.restore", "d:\\db\\log-history", f"{CONFIG}.history"]), (None, ["d:\\db\\log-history"])],
+    [(CONFIG, [f"{CONFIG}.restore", "d:\\db\\log-history", f"{CONFIG}.history"]), ("", ["d:\\db\\log-history"])],
 )
 def test_the_note_of_the_restore_reaches_the_host_before_the_history(
-    monkeypatch: pytest.MonkeyPatch, config: str | None, notes: list[str]
+    monkeypatch: pytest.MonkeyPatch, config: str, notes: list[str]
 ) -> None:
-    def run(target: node_restore.Target, *, check: bool) -> dict[str, t.Any]:
-        db, file = target.data_dirs["db"], target.params["config"]
+    def run(target: node_restore.Target, *, check: bool, **_how: bool) -> node_restore.Outcome:
+        db, file = target.data_dirs["db"], target.order.config
         assert (check, (db / "writer.chk").exists()) == (False, True)
         for path in (f"{db}/log-history", *([f"{file}.history", f"{file}.restore"] if file else [])):
             Path(path).write_text("note")
         target.backups.disk.flush()
-        return {"previous": f"{db}/old"}
+        return node_restore.Outcome(True, previous=f"{db}/old")
 
-    monkeypatch.setattr(node_restore, "run", run)
+    monkeypatch.setattr(node_restore, "put_backup", run)
     host = MemoryHost({**DATA, CONFIG: b""})
-    assert restore.restore_node(host, {**PARAMS, "config": config}) == {"previous": "d:\\db\\old"}
+    assert restore.restore_backup(host, ORDER._replace(config=config)).previous == "d:\\db\\old"
     assert [path for path in host.changed if ".es-" not in path] == notes
 
 
 def test_a_dry_run_does_not_finish_a_restore() -> None:
     host = MemoryHost({f"{CONFIG}.restore": b"backup@now\n\n"}, check_mode=True)
-    assert restore.restore_node(host, {**PARAMS, "state": "finished"}) == {"changed": True}
+    assert restore.finish(host, ORDER)
     assert host.changed == []
 
 

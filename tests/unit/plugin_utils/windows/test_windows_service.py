@@ -969,6 +969,19 @@ def test_a_manager_that_cannot_be_removed_is_not_stopped(
     assert there.events == []
 
 
+@pytest.mark.parametrize("is_changed", [False, True])
+def test_an_unlisted_option_of_a_manager_does_not_prevent_its_restart(
+    host: ServiceHost, monkeypatch: pytest.MonkeyPatch, is_changed: bool
+) -> None:
+    del host.services["es"]
+    run_task(host, "started", **AS_MANAGER)
+    host.files[CONFIG] += b"Defines: ORDERS\n"
+    started = "2000-01-01T00:00:00" if is_changed else "2999-01-01T00:00:00"
+    monkeypatch.setattr(ServiceHost, "_es_process", lambda *_filter: f"PROCESS:800 {started}")
+    result = service.WindowsService(host, {**TASK, **AS_MANAGER, "state": "restarted"}).bring_to("restarted", None)
+    assert (result["changed"], "does not know: Defines" in str(result.get("warnings"))) == (True, is_changed)
+
+
 @pytest.mark.parametrize("check_mode", [False, True])
 @pytest.mark.parametrize(("line", "is_refused"), [(b"StatsPeriodSecs: 60", True), (b"Xyzzy: 1", False)])
 def test_a_misspelt_option_in_a_changed_file_prevents_a_restart(

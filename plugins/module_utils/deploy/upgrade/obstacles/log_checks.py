@@ -13,6 +13,7 @@ import typing as t
 from pathlib import Path
 
 from ....cluster.admin.javascript import extract_code
+from ....common.dry_runs import read_only
 from ....database import contents
 from ....database.chunk_files import ALIGNED_VERSION
 from ....database.log.points import SECOND, UNIX_EPOCH
@@ -85,8 +86,9 @@ def scan_log(
     )
 
 
+@read_only
 def scan_running_log(directory: Path, *, index: Path, cache: Path | None) -> LogScan:
-    """Scan the log of a node of this host, at a low priority."""
+    """Scan the log of a node of this host, at a low priority. It writes only its own ``cache``."""
     os.nice(NICE)
     return scan_log(directory, cache=Path(os.path.expanduser(cache)) if cache else None, index=index)
 

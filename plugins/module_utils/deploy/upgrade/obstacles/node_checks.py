@@ -12,6 +12,7 @@ from urllib.parse import quote
 from ....cluster.admin import projections
 from ....cluster.admin.client import Admin
 from ....cluster.gossip.view import Target
+from ....common.dry_runs import read_only
 from ....common.endpoint import Endpoint
 from ....common.errors import FormatError
 from ....common.untrusted_input import parse_json
@@ -77,6 +78,7 @@ def ask_node(
     return NodeAnswers(clients=clients, found=found, unchecked=list(dict.fromkeys(node.unchecked)))
 
 
+@read_only
 def ask_own_node(question: Question, user: str, password: str) -> NodeAnswers:
     """Ask a node of this host, and add the clients that the host's sockets and the node's text logs show."""
     target = Target(Endpoint.parse(question["address"], names=True), question["name"])
@@ -94,6 +96,7 @@ def ask_for_clients(target: Target, admin: Admin, version: str) -> NodeAnswers:
     return NodeAnswers(clients=node.list_connections(version), found={}, unchecked=node.unchecked)
 
 
+@read_only
 def add_own_clients(question: Question, answers: NodeAnswers) -> NodeAnswers:
     """Return the answers of a node of this host, with the clients in the host's sockets and the node's logs."""
     log = question["log"]

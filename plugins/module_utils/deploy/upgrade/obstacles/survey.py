@@ -15,6 +15,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from ....common import meter
+from ....common.dry_runs import read_only
 from ....common.errors import FormatError
 from ....common.untrusted_input import parse_json
 from ....database.log.deletions import METADATA, is_housekeeping, parse_metadata
@@ -98,6 +99,7 @@ def extend_survey(survey: Survey, log: Log, after_range: t.Callable[[], object])
     _find_quiet_streams(survey, log)
 
 
+@read_only
 def list_checkpoints_at_elections(directory: Path, start: int) -> list[tuple[str, int]]:
     """List the groups that have written a checkpoint since a position, with the one that each new leader found."""
     current: dict[str, int] = {}

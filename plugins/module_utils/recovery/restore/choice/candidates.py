@@ -61,7 +61,7 @@ class _OfOtherVersion(t.TypedDict, total=False):
 
 
 class Offer(SourceLog, _OfOtherVersion):
-    """What one log has of a point, as es_cut returns and takes it. Times are ticks; -1 if there is no such record.
+    """What one log has of a point. Times are ticks; -1 if there is no such record.
 
     ``reaches``: it has a record at or after the point. ``time_before``, ``position_before``: of the last one before.
     ``election_after``: the position and the time of the first one after, if that is an epoch.

@@ -24,8 +24,8 @@ if t.TYPE_CHECKING:
 
 GO_BACK = "To undo a mistake, set restore_until to a time before it"
 REBUILD_WARNING = (
-    "Warning: secondary indexes give incomplete results until they are rebuilt, and the schema registry may be "
-    "empty after the restore. If you use it, save its schemas first"
+    "Warning: secondary indexes give incomplete results until they are rebuilt. The server cannot rebuild its "
+    "schema registry, which may then lack earlier schemas; they cannot be registered again under the same names"
 )
 LISTED_DELETIONS = 20
 PREVIEW_BYTES = 256 * 1024 * 1024  # a preview reads this much of what it drops or brings back
@@ -226,26 +226,17 @@ def warn_of_rebuild(directory: Path) -> list[str]:
     return [REBUILD_WARNING] if (directory / "kurrent.ddb").exists() else []
 
 
-def advise_clients(shared: int | None, *, has_old_passwords: bool = True, has_connectors: bool = True) -> list[str]:
-    """Say what clients must do after a restore that has kept the log up to ``shared``; None if that is not known.
-
-    ``has_old_passwords``: the restored users have not been set again.
-    """
+def advise_clients(shared: int | None, *, has_connectors: bool = True) -> list[str]:
+    """Say what clients must do after a restore that has kept the log up to ``shared``; None if that is not known."""
     place = f"at or after position {shared}" if shared else "after the last event that was kept"
     other = ["The nodes had another database before: reset each client that has read from that one too."]
     consumers = "Persistent subscriptions and connectors" if has_connectors else "Persistent subscriptions"
-    passwords = (
-        f"Passwords went back too: run {Playbook('users')}. If the password of eventstore_admin_user has "
-        "changed since the restored state, give that run the former one as eventstore_admin_password (-e @FILE), and "
-        "list this user with the current one in eventstore_users."
-    )
     return [
         "Positions and event numbers of dropped events are used again, so subscribers can silently skip new events.",
         f"Reset each client whose checkpoint is {place}, and rebuild its read model.",
         *(other if shared == 0 else []),
         f"{consumers} resume at their restored checkpoints, so events can come twice. A "
         "group on filtered $all, or one that starts at the end and had no checkpoint, can skip unprocessed events.",
-        *([passwords] if has_old_passwords else []),
-        "The default ACL, projections and subscription groups are as they were in the restored log. If the inventory "
+        "Projections and subscription groups are as they were in the restored log. If the inventory "
         f"defines any, run {Playbook('definitions')}.",
     ]

@@ -13,18 +13,44 @@ from pathlib import Path
 
 from ....common import data_files
 from ....common.errors import ServiceError
+from ....common.times import format_stamp
 from ....database import data_directory, exchange, history_marker
 from ....database.backup_manifest import Backup
 from ....database.lineage import ORIGINAL_HISTORY, History
-from ....database.log.points import read_time
+from ....database.log.points import Point, parse_point, read_time
 from ....database.log.reader import Cache, Log
-from ....database.move_aside import DB, INDEX, format_time, locate_data_directories
+from ....database.move_aside import DB, INDEX, locate_data_directories
 from ...backup import store
-from ...backup.node_backup import require_readable
+from ...backup.compatibility import require_readable
 
 BACKUP, NODE, ASIDE = "backup", "node", "aside"
 REPOSITORY = "the repository"  # in place of the name of a host
 _CLOCK_SKEW_S = 300
+
+
+class LogQuery(t.NamedTuple):
+    """Which logs of a host or of the controller are read, and what is sought in them.
+
+    ``cluster``: whose backups in ``path`` are read. ``data``: the Db of each node. ``target``: the cluster that is
+    restored, whose nodes' logs are cut only if it is ``cluster``. ``backup``: with ``until``, only this one is cut.
+    ``until``: restore_until as typed; None for a whole backup. ``version``: of the nodes, for a log that names none.
+    """
+
+    cluster: str
+    path: str = store.DIRECTORY
+    data: t.Sequence[str] = ()
+    target: str = ""
+    backup: str = ""
+    until: str | None = None
+    version: str = ""
+
+    @property
+    def point(self) -> Point | None:
+        """Raises ConfigError if ``until`` is invalid."""
+        return None if self.until is None else parse_point(self.until, where="restore_until")
+
+    def open_store(self, cluster: str = "") -> store.Store:
+        return store.Store(os.path.expanduser(os.path.expandvars(self.path)), cluster or self.cluster)
 
 
 @dataclass(frozen=True)
@@ -58,7 +84,7 @@ def list_sources(backups: store.Store, data: t.Iterable[str], named: str = "") -
 
     A backup whose log has failed a check, or that is itself a cut, counts only if it is ``named``.
     """
-    sources, latest_date = [], format_time(time.time() + _CLOCK_SKEW_S)
+    sources, latest_date = [], format_stamp(time.time() + _CLOCK_SKEW_S)
     for backup in backups.all():
         if backup.name == named or not (backup.cut_of or backups.has_failed_log(backup.name)):
             # A date in the future would claim that nothing has been written since the backup.

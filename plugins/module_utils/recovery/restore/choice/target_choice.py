@@ -10,15 +10,12 @@ from ....common.errors import Again, Problem, Remedy
 from ....database.log.points import Point, format_time
 from ....database.restore_name import RestoreName
 from . import losses, source_choice
-from .candidates import Candidate, CutFacts, list_candidates
+from .candidates import Candidate, CutFacts, Offer, Survey, list_candidates
 from .sources import ASIDE, NODE
-
-if t.TYPE_CHECKING:
-    from .candidates import Offer, Survey
 
 
 class HostLogs(t.TypedDict):
-    """The result of the step survey of es_cut on one host."""
+    """What ``cut_task.survey`` has found on one host."""
 
     survey: Survey
     nodes: list[list[t.Any]]  # the first three fields of NodeLog, for each node that has data

@@ -129,7 +129,10 @@ def _has_all_of(log: Candidate, other: Candidate) -> bool:
 
 
 def build_restore(source: t.Mapping[str, str], cluster: str, lost: t.Sequence[str] = (), as_of: str = "") -> Playbook:
-    """Return the whole command of a restore. ``source``: its backup_name or restore_until."""
+    """Return the whole command of a restore. ``source``: its backup_name or restore_until.
+
+    With an empty ``cluster`` it is not confirmed, so it changes nothing until the operator types that name.
+    """
     variables = {**source, "stop_cluster": cluster, "lost": ",".join(lost), "repository_as_of": as_of}
     return Playbook("restore", {name: value for name, value in variables.items() if value})
 

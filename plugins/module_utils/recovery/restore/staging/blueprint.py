@@ -37,7 +37,7 @@ from ....database.move_aside import DB, INDEX
 from ...backup import keys, node_copy, source_node, store
 from ..choice.candidates import describe_kept
 from ..choice.source_choice import REFUSED
-from ..choice.sources import BACKUP, Source, list_sources
+from ..choice.sources import BACKUP, LogQuery, Source, list_sources
 from . import file_checks
 from .pieces import Piece, cut_chunk, sample
 
@@ -124,26 +124,35 @@ class Blueprint:
         return found
 
 
-def describe(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
-    """Return the packed blueprint of the named backup, or of the first usable offer, as the result of es_cut.
+class Described(t.NamedTuple):
+    """The packed ``blueprint``; empty if no source is usable. ``errors``: why sources were passed over."""
 
-    An unusable source only adds to ``errors``, as another host may have a good one.
+    blueprint: str
+    errors: list[str]
+
+
+def describe(query: LogQuery, offers: t.Sequence[Offer] = ()) -> Described:
+    """List the files of the first usable offer, or without offers of the named backup.
+
+    An unusable source does not raise an error, as another host may have a good one.
     """
-    backups, errors = store.Store(params["path"], params["cluster"]), []
-    for offer in params["offers"] or [None]:
+    errors: list[str] = []
+    for offer in [*offers] if offers else [None]:
         try:
-            if offer is None:
-                found = describe_backup(source_node.require_backup(backups, params["backup"]))
-            else:
-                for name in {offer["name"], offer["base"]} - {""}:
-                    backups.find(name)  # which marks a backup whose list of files is corrupt
-                new = plan_backup(offer, params["cluster"], params["target"], params["version"])
-                found = describe_cut(new, offer, list_sources(backups, params["data"], offer["name"]))
+            return Described(_describe_source(query, offer).pack(), errors)
         except (EventStoreError, OSError) as error:  # noqa: PERF203 -- a few sources
             errors.append(str(error))
-        else:
-            return {"changed": False, "blueprint": found.pack(), "errors": errors}
-    return {"changed": False, "blueprint": "", "errors": errors}
+    return Described("", errors)
+
+
+def _describe_source(query: LogQuery, offer: Offer | None) -> Blueprint:
+    backups = query.open_store()
+    if offer is None:
+        return describe_backup(source_node.require_backup(backups, query.backup))
+    for name in {offer["name"], offer["base"]} - {""}:
+        backups.find(name)  # which marks a backup whose list of files is corrupt
+    new = plan_backup(offer, query.cluster, query.target, query.version)
+    return describe_cut(new, offer, list_sources(backups, query.data, offer["name"]))
 
 
 def describe_backup(backup: backup_manifest.Backup) -> Blueprint:

@@ -14,15 +14,15 @@ from __future__ import annotations
 import contextlib
 import dataclasses
 import os
-import time
 import typing as t
 from pathlib import Path
 
 from ....cluster.admin import canary
 from ....cluster.admin.client import Admin
-from ....cluster.admin.users import DISABLED, PRESENT, Users, Wanted
+from ....cluster.admin.users import DISABLED, OWN_USER, PRESENT, Users, Wanted, add_admin_rights
 from ....common import data_files
 from ....common.errors import Again, FormatError, GossipError, Playbook, Remedy, ServiceError
+from ....common.times import format_stamp
 from ....common.untrusted_input import parse_json
 from ....common.wait import wait_until
 from ....config.settings import read_settings
@@ -52,6 +52,7 @@ if t.TYPE_CHECKING:
 NODE = "clone"  # in the names of these backups
 # On the data disk, for the hard links. With this name, the next restore deletes what a killed run has left.
 _SCRATCH = f"{data_directory.COPY}{NODE}"
+_GENERATED_FOR = ("admin", OWN_USER)
 
 
 class Access(t.NamedTuple):
@@ -194,7 +195,7 @@ def _take_end_of_log(scratch: Path, found: exchange.Exchange, position: int) -> 
 
 def _begin_backup(cluster: str, software: trial_start.Software) -> backup_manifest.Backup:
     """Return the empty backup that names this run's result."""
-    began = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
+    began = format_stamp()
     return backup_manifest.Backup(cluster=cluster, node=NODE, version=software.version, time=began)
 
 
@@ -220,25 +221,41 @@ def require_keys(source: backup_manifest.Backup, software: trial_start.Software)
     )
 
 
-def replace_users(node: Target, access: Access) -> list[str]:
-    """Set the passwords of the users, and disable those that get none. Return the changes in words."""
-    there = Users([node], access.tls, access.admin.name, access.password)
+def _log_in(node: Target, access: Access) -> tuple[str, Users]:
+    """Log in with the password of the backup, and return as whom. A generated one belongs to one of two users."""
+    names = [access.admin.name]
+    if access.admin.name in _GENERATED_FOR:
+        names += [name for name in _GENERATED_FOR if name != access.admin.name]
+    errors: dict[str, GossipError] = {}
 
-    def log_in() -> GossipError | None:
-        """Try to log in with the password of the backup, and return the error if that fails."""
-        try:
-            there.log_in()
-        except GossipError as error:  # at first a node knows no user
-            return error
+    def try_each() -> tuple[str, Users] | None:
+        for name in names:
+            there = Users([node], access.tls, name, access.password)
+            try:
+                there.log_in()
+            except GossipError as error:  # at first a node knows no user
+                errors[name] = error
+            else:
+                return name, there
         return None
 
-    refused = wait_until(log_in, lambda error: error is None, timeout_s=trial_start.READ_S).last
-    if refused:
+    found = wait_until(try_each, bool, timeout_s=trial_start.READ_S).last
+    if not found:
         raise GossipError(
-            f"{refused.problem}. Nothing was cloned",
-            hint=f"Set clone_password to the password of {access.admin.name} in the backup",
+            f"{errors[access.admin.name].problem}. Nothing was cloned",
+            hint=f"Set clone_password to the password of {' or '.join(names)} in the backup",
         )
-    there.bring([access.admin], check=False)
+    return found
+
+
+def replace_users(node: Target, access: Access) -> list[str]:
+    """Set the passwords of the users, and disable those that get none. Return the changes in words."""
+    name, there = _log_in(node, access)
+    if name == access.admin.name:
+        there.bring([access.admin], check=False)
+    else:
+        there.bring(add_admin_rights([access.admin], access.admin.name), check=False)
+        there = Users([node], access.tls, access.admin.name, access.admin.password or "")
     admin = Admin(access.tls, access.admin.name, access.admin.password or "")
     canary.write_canary([node], admin)  # what the node reads is as new as its log: it lists all users
     kept = [user for user in access.users if user.password or user.state != PRESENT]

@@ -58,7 +58,7 @@ class Delta(t.NamedTuple):
     """The work for one node. ``pieces``: the files that it needs. ``matches``: those of them that it seems to have.
 
     ``rewind``: an index of its own, in place of the blueprint's. ``indexed``: how far the new index goes.
-    ``shared``: the position up to which its stream existence filter stays valid; 0 if that is rebuilt.
+    ``shared``: the position up to which its log equals the target; 0 if that is not known.
     """
 
     pieces: dict[str, Piece]
@@ -116,8 +116,7 @@ def compare(
         if wanted:
             matches |= _find_files_to_keep(database, wanted, known.inodes, verify=verify)
 
-    shared = _find_filter_limit(live) if indexed and not verify else 0
-    return Delta(pieces, matches, rewind, rewind.map.commit if rewind else blueprint.indexed, shared)
+    return Delta(pieces, matches, rewind, rewind.map.commit if rewind else blueprint.indexed, live.shared)
 
 
 def _decide_to_keep(key: FileKey, own: Piece, wanted: Piece, database: _Database, *, verify: bool) -> Match | None:
@@ -299,14 +298,6 @@ def _would_hide_scavenge(log: Log, blueprint: Blueprint) -> bool:
         return False
     rewritten = (start for start, key in _map_chunk_starts(blueprint, log).items() if not key.endswith(_FIRST_VERSION))
     return min(rewritten, default=log.end) > log.scavenged[0] and not log.find_scavenge_point()
-
-
-def _find_filter_limit(live: _Database) -> int:
-    """Return the position up to which the node's stream existence filter fits the target; 0 if it must be rebuilt."""
-    try:
-        return live.shared if live.log and index_rewind.is_unspoiled(live.log, live.shared) else 0
-    except (FormatError, OSError):  # a rebuild is always safe
-        return 0
 
 
 def list_places(data_dirs: DataDirectories) -> list[DataDirectories]:

@@ -23,14 +23,13 @@ from ....database.disk import LOCAL
 from ....database.file_key import FileKey
 from ....database.integrity import last_verification
 from ....database.move_aside import DB, INDEX, DataDirectories
-from ....host.files import atomic, directories
+from ....host.files import atomic
 from ...backup import node_copy
 from . import file_checks, file_reasons, file_reuse
 from .blueprint import Blueprint
 from .costs import NO_SPACE, Cost, DiskUse, count_beyond_reserve
 from .pieces import Piece, sample
 
-FILTER, FILTER_CHECKPOINT = "stream-existence", "streamExistenceFilter.chk"
 PART = "incoming.part"
 FRESH_S = 24 * 3600  # for so long, a resumed restore trusts the check of a kept file
 
@@ -319,32 +318,6 @@ def delete_old(found: exchange.Exchange, *parts: str) -> None:
             for name in (name for name in names if "/" not in name):
                 gate.remove_file(aside[part] / name)
             atomic.sync(aside[part])
-
-
-def keep_filter(found: exchange.Exchange) -> None:
-    """Keep a stopped node's stream existence filter, and set its checkpoint back to where the two logs part.
-
-    With a later checkpoint, streams of the new log would not be found. The earlier one is also right for the old log.
-    """
-    journal, directory = found.journal, found.data_dirs[INDEX] / FILTER
-    if found.has_begun or not journal.shared:
-        return
-    staying = set(journal.staying) - {f"{INDEX}/{FILTER}"}
-    # A filter that cannot be read or changed moves aside with the old data, and the node rebuilds it.
-    with contextlib.suppress(FormatError, ServiceError), directories.opened(str(directory), directories.Others()) as fd:
-        opened = Path(f"/proc/self/fd/{fd}")
-        if fd is not None and (value := _read_filter_checkpoint(opened)) is not None:
-            content = checkpoints.encode(min(value, journal.shared))
-            LOCAL.write(opened / FILTER_CHECKPOINT, content, like=found.data_dirs[DB])
-            staying.add(f"{INDEX}/{FILTER}")
-    found.record(journal._replace(staying=sorted(staying)))
-
-
-def _read_filter_checkpoint(directory: Path) -> int | None:
-    """Return the position up to which the stream existence filter is filled; None if that is missing or unreadable."""
-    with contextlib.suppress(disk.Corrupt), disk.detect_damage(directory):  # the node rebuilds the filter
-        return checkpoints.read_checkpoint(directory, FILTER_CHECKPOINT)
-    return None
 
 
 def _stage_known_corruption(data_dirs: DataDirectories, staging: DataDirectories) -> bool:

@@ -15,43 +15,30 @@ import dataclasses
 import statistics
 import typing as t
 
-from ....common.errors import EventStoreError, Playbook, Remedy, ServiceError, read_problem
+from ....common.errors import EventStoreError, Playbook, Remedy, ServiceError
 from ....common.explanations import explain
 from ....database import move_aside
 from ....database.backup_manifest import BackupName
 from ....database.restore_name import RestoreName
-from ....host.coordination import Arguments, ModuleFailed, Result
+from ....host.coordination import ModuleFailed, Result
 from ...backup import store
 from ..choice import target_choice, undo
+from ..choice.sources import LogQuery
 from ..staging import blueprint, costs, scavenged_sources
 from ..stored.stored_files import CORRUPT
-from . import cut_task, outcome, planner
+from . import cut_task, node_restore, outcome, planner
 from .offsite import Offsite
-from .run import CONTROLLER, Comparison, RestoreRun
+from .run import CONTROLLER, RestoreRun
 
 if t.TYPE_CHECKING:
-    from ....cluster.gossip.types import ClusterFacts
     from ....config.plan_types import NodePlan
     from ..choice.candidates import Offer, Survey
+    from .backup_search import Found
+    from .node_restore import Look, Order, Outcome
     from .plan import RestorePlan
-    from .resumption import Nodes
 
-# The choices of the option step of es_restore_step. Only a clone has draft; see clone_steps.py.
-PLANNING_STEPS = ("look", "decide", "survey", "download", "describe", "measure", "approve")
-EXECUTING_STEPS = (
-    "draft",
-    "stage",
-    "relay",
-    "receive",
-    "abandon",
-    "discard",
-    "replace",
-    "review",
-    "advise",
-    "finish",
-    "tidy",
-    "summarize",
-)
+# All other steps need an approved plan.
+_PLANNING_STEPS = ("look", "decide", "survey", "download", "describe", "measure", "approve")
 
 
 class Transfers(t.Protocol):
@@ -76,53 +63,39 @@ class Transfers(t.Protocol):
         """Copy the restored backup from the controller to this host's backups; else warn, and return False."""
 
 
-class Observations(t.Protocol):
-    """What the tasks before the steps have seen of the cluster."""
-
-    def read_gossip(self) -> ClusterFacts | None:
-        """Return the state of the running cluster; None if no task has asked for it."""
-
-    def read_nodes(self) -> Nodes:
-        """Return what es_preflight has found in the files of each node."""
-
-
 class RestoreCoordinator:
-    """Does the steps for one host. Each step returns the result of its task."""
+    """Does the steps for one host. A step that can change anything tells whether it has."""
 
-    _staged_option: t.ClassVar[Result | None] = {"is_staged": True}  # the option delta that selects the staged files
-
-    def __init__(self, run: RestoreRun, transfers: Transfers, observations: Observations) -> None:
+    def __init__(self, run: RestoreRun, transfers: Transfers) -> None:
         """Prepare for one task. All that it knows of earlier tasks comes from ``run``."""
-        self._run, self._request = run, run.request
-        self._transfers, self._observations = transfers, observations
+        self._run, self._request, self._transfers = run, run.request, transfers
         self._offsite = Offsite(run)
 
-    def run_step(self, step: str) -> Result:
+    def run_step(self, step: str) -> bool:
         """Do one step. Those that change a node run only with an approved plan."""
-        if step not in PLANNING_STEPS:
+        if step not in _PLANNING_STEPS:
             self._run.require_approved_plan()
         with store.leave_unmarked(is_dry_run=self._request.is_dry_run):  # the backups of the controller
-            return getattr(self, step)() or {}
+            return bool(getattr(self, step)())
 
     # 1. Gather
 
     def look(self) -> None:
         """List this host's backups and staged files, and check that its nodes would keep restored data."""
-        run, request = self._run, self._request
+        run = self._run
         run.reset_state()
+        found = self._look([run.locate_node(node)._replace(options=node["options"]) for node in self._recording_nodes])
+        run.warnings += found.warnings
         with run.update_report() as report:
-            for node in self._recording_nodes:
-                found = run.run_es_restore(node, "checked", options=node["options"], delta=self._staged_option)
-                report.clock = found.get("clock", "")
-                if "staged" in found:
-                    report.staged[run.name_node(node)] = found["staged"]
-            listed = run.run_module("es_backup_info", {"cluster": request.source_cluster, **run.backup_option})
-            report.backups = listed["backups"]
+            report.backups, report.staged, report.clock = found.backups, dict(found.staged), found.clock
 
-    def decide(self) -> Result:
+    def _look(self, orders: t.Sequence[Order]) -> Look:
+        return self._run.call(node_restore.look, self._run.locate_backups(), orders)
+
+    def decide(self) -> bool:
         """Find the backup, draft the plan of a new or resumed restore, and make an off-site backup a source."""
         run, request = self._run, self._request
-        planner.check_request(request, self._observations.read_gossip())
+        planner.check_request(request, run.hosts.read_gossip())
         backup, named = self._find_backup()
         staged, clocks = {}, []
         for report in run.read_reports().values():
@@ -130,56 +103,43 @@ class RestoreCoordinator:
             if report.clock:
                 clocks.append(report.clock)
         now = statistics.median_low(clocks or [move_aside.now()])
-        plan = planner.begin_or_resume(request, named, self._observations.read_nodes(), staged, now)
-        if plan.must_stage and backup["problems"]:
-            raise planner.Refusal("", problems=[read_problem(facts) for facts in backup["problems"]])
+        plan = planner.begin_or_resume(request, named, run.hosts.read_nodes(), staged, now)
+        if plan.must_stage and backup.problem:
+            raise planner.Refusal("", problems=[backup.problem])
         plan = dataclasses.replace(
-            plan, backup=backup["name"], backup_hosts=tuple(backup["machines"]), reads_sources=plan.must_stage
+            plan, backup=backup.name, named=named, backup_hosts=tuple(backup.hosts), reads_sources=plan.must_stage
         )
         run.store_plan(plan)
-        if plan.must_stage and backup["is_away"]:
+        if plan.must_stage and backup.is_away:
             self._offsite.provide_backup(backup)
-        plan = run.plan
-        explain(plan.explain_beginning())
-        return {
-            "changed": bool(self._offsite.downloaded),
-            "history": plan.history,
-            "is_begun": plan.is_resumed,
-            "stages": plan.must_stage,
-            "replaces": plan.must_replace,
-            "backup": plan.backup,
-            "named": named,
-            "having": list(plan.backup_hosts),
-            "previews": plan.reads_sources,
-            "outside": [host for host in plan.backup_hosts if host in request.other_hosts],
-        }
+        explain(run.plan.explain_beginning())
+        return bool(self._offsite.downloaded)
 
-    def _find_backup(self) -> tuple[Result, str]:
-        """Return what es_backup_find says of the backup, and the name by which a later run recognises this one."""
+    def _find_backup(self) -> tuple[Found, str]:
+        """Return the backup, and the name by which a later run recognises this one."""
         backup = self._offsite.find_backup(self._request.backup)
-        return backup, backup["name"]
+        return backup, backup.name
 
     def survey(self) -> None:
         """Find the point, or the end of the backup, in each log of this host and of the controller."""
         run = self._run
         if not run.plan.reads_sources:
             return
-        found = self._run_es_cut("survey")
+        found = run.call(cut_task.survey, self._query)
         with run.update_report() as report:
-            report.logs = target_choice.HostLogs(survey=found["survey"], nodes=found["nodes"])
+            report.logs = found
         if run.is_first_host:
-            found = cut_task.survey(self._controller_options)
             with run.update_report(CONTROLLER) as report:
-                report.logs = target_choice.HostLogs(survey=found["survey"], nodes=found["nodes"])
+                report.logs = cut_task.survey(self._controller_query)
 
-    def download(self) -> Result:
+    def download(self) -> bool:
         """Look in off-site storage for an intact copy of the backup, or for all events before the point."""
         point = self._request.point
         if self._run.may_replace_backup:
             self._offsite.replace_corrupt_backup(self.survey)
         elif point and self._run.may_search_offsite:
             self._offsite.provide_point(point, self.survey)
-        return {"changed": bool(self._offsite.downloaded)}
+        return bool(self._offsite.downloaded)
 
     # 2. Plan
 
@@ -209,9 +169,9 @@ class RestoreCoordinator:
             explain(reason)
         with run.update_report() as report:
             report.source, report.target_lines = target.source, target.lines
-            if target.longest and target.longest.host == run.host:
-                found = self._run_es_cut("compare", data=[target.longest.directory], offer=source)
-                report.comparison = t.cast(Comparison, found)
+            if source and target.longest and target.longest.host == run.host:
+                query = self._query._replace(data=[target.longest.directory])
+                report.comparison = run.call(cut_task.compare, query, source["kept"])
         if run.plan.source:  # whose files are already listed
             return
         self._describe_source(run.host, target.source)
@@ -221,7 +181,7 @@ class RestoreCoordinator:
     def _describe_source(self, host: str, source: Offer | None) -> None:
         """Report the blueprint of this host or the controller, if it has the backup or a log equal to the source."""
         run, offers = self._run, []
-        if self._cut_options["until"] is not None:
+        if self._query.until is not None:
             logs = run.read_report(host).logs
             if source and logs:
                 offers = planner.list_equal_offers(source, logs["survey"], run.plan.history)
@@ -234,16 +194,16 @@ class RestoreCoordinator:
             explain(f"{subject} supplies no files: it does not have {wanted}")
             return
         if host == CONTROLLER:
-            found = blueprint.describe({**self._controller_options, "offers": offers})
+            found = blueprint.describe(self._controller_query, offers)
         else:
-            found = self._run_es_cut("describe", offers=offers)
+            found = run.call(cut_task.describe, self._query, offers)
         with run.update_report(host) as report:
-            report.blueprint = found["blueprint"]
-            report.source_errors = [f"{host or 'controller'}: {error}" for error in found["errors"]]
-        if found["blueprint"]:
+            report.blueprint = found.blueprint
+            report.source_errors = [f"{host or 'controller'}: {error}" for error in found.errors]
+        if found.blueprint:
             explain(f"{subject} can supply files: it has {wanted}")
 
-    def measure(self) -> Result:
+    def measure(self) -> bool:
         """Work out what each node of this host keeps, reads and transfers, and how much space it needs."""
         run, request = self._run, self._request
         sources = run.list_sources()
@@ -256,25 +216,24 @@ class RestoreCoordinator:
                     report.costs[run.name_node(node)] = cost
                     self._transfers.require_relay_space(cost["transfer"])
             report.returning_deletions = self._list_returning_deletions()
-        return {"changed": request.is_dry_run and run.plan.must_replace}
+        return request.is_dry_run and run.plan.must_replace
 
     def _list_returning_deletions(self) -> list[str]:
         """List the deletions that the restore brings back, if the source is here and another host compared the logs."""
         run = self._run
         for host, report in run.read_reports().items():
             source, comparison = report.source, report.comparison
-            if not (source and comparison and comparison["applied"]) or source["machine"] == host:
+            if not (source and comparison and comparison.applied) or source["machine"] == host:
                 continue
-            options = {"offer": source, "shared": comparison["shared"]}
             if source["machine"] == run.host:
-                return list(self._run_es_cut("list_applied", **options)["lines"])
+                return run.call(cut_task.list_applied, self._query, source["kept"], comparison.shared or 0)
             if source["machine"] == CONTROLLER and run.is_first_host:
-                return list(cut_task.list_applied({**self._controller_options, **options})["lines"])
+                return cut_task.list_applied(self._controller_query, source["kept"], comparison.shared or 0)
         return []
 
     # 3. Confirm
 
-    def approve(self) -> Result:
+    def approve(self) -> None:
         """Complete the plan and show it. Refuse it, or freeze it, which permits the deletions that it names."""
         run, request = self._run, self._request
         reports = run.read_reports()
@@ -288,13 +247,7 @@ class RestoreCoordinator:
         planner.require_confirmation(request, plan)
         plan = planner.add_fork_to_name(plan, work)
         run.store_plan(dataclasses.replace(plan, is_approved=not request.is_dry_run))
-        self._show_plan()
-        return {
-            "lines": plan.format_lines(),
-            "outcome": outcome.build(run),
-            "offer": plan.source,
-            "discards": list(plan.delete_data_on),
-        }
+        run.hosts.show_plan(plan.format_lines())
 
     def _require_usable_source(self) -> list[str]:
         """Return a line for each source that could not be read; raise ServiceError if that leaves none."""
@@ -320,8 +273,8 @@ class RestoreCoordinator:
         else:
             deletions = next((it.returning_deletions for it in reports.values() if it.returning_deletions), [])
             facts, shared = (
-                [*facts, *comparison["dropped"], *(deletions or comparison["applied"])],
-                comparison["shared"],
+                [*facts, *comparison.dropped, *(deletions or comparison.applied)],
+                comparison.shared,
             )
         plan = dataclasses.replace(plan, source=plan.source or offer, shared=shared)
         later = outcome.list_later_events(request, plan, reports, self._run.cluster["version"])
@@ -350,19 +303,12 @@ class RestoreCoordinator:
                     shared = max(shared, staged["shared"])
         return shared or None
 
-    def _show_plan(self) -> None:
-        """Print the plan. A dry run also writes it into the HTML report, if one is wanted."""
-        arguments: Arguments = {"outcome": self._run.plan.format_lines()}
-        gossip = self._observations.read_gossip()
-        if self._request.is_dry_run and self._request.report_path and gossip:
-            arguments |= {"gossip": gossip, "path": self._request.report_path}
-        self._run.run_module("es_report", arguments)
-
     # 4. Execute
 
-    def stage(self) -> Result:
-        """Build the new database beside the old one, while the nodes run. ``waits``: the relay tasks have to run."""
-        return self._stage(is_relayed=False)
+    def stage(self) -> bool:
+        """Build the new database beside the old one, while the nodes run. Note whether files must be relayed."""
+        self._run.record_staging(waits=not self._stage(is_relayed=False))
+        return True
 
     def relay(self) -> None:
         """Copy to the controller what hosts without an OpenSSH stream need from this host."""
@@ -375,45 +321,50 @@ class RestoreCoordinator:
         packed = run.read_report(run.host).blueprint
         if not packed or run.plan.backup or not run.nodes:
             return
-        delta = {"blueprint": packed, "list_scavenged": True}
         try:
-            found = run.run_es_restore(run.nodes[0], "copied", check=True, delta=delta)
+            found = run.call(node_restore.list_scavenged, packed)
         except ModuleFailed:  # this only improves a message, and must not keep the hosts from cleaning up
             return
         with run.update_report() as report:
-            report.scavenged_files = found.get("scavenged", [])
+            report.scavenged_files = found
 
-    def receive(self) -> Result:
-        """Stage the files that were relayed to the controller."""
-        return {} if self._find_refusal() else self._stage(is_relayed=True)
+    def receive(self) -> bool:
+        """Stage the files that were relayed to the controller, if this host waits for any."""
+        if self._find_refusal() or self._run.host not in self._run.waiting_hosts:
+            return False
+        self._stage(is_relayed=True)
+        return True
 
-    def _stage(self, *, is_relayed: bool) -> Result:
-        """Stage the files of this host's nodes. Corruption or a full disk is left to ``abandon``, so all clean up."""
+    def _stage(self, *, is_relayed: bool) -> bool:
+        """Stage the files of this host's nodes, and tell whether they are complete.
+
+        Corruption or a full disk is left to ``abandon``, so that all hosts clean up.
+        """
         run = self._run
         try:
-            return {"changed": True, "waits": not self._transfers.stage(is_relayed=is_relayed)}
+            return self._transfers.stage(is_relayed=is_relayed)
         except (ServiceError, ModuleFailed) as error:
             failure = error.result if isinstance(error, ModuleFailed) else error.facts()
             if run.plan.is_resumed or not {CORRUPT, costs.NO_SPACE}.intersection(failure.get("codes", ())):
                 raise
         with run.update_report() as report:
             report.refusal = {key: failure[key] for key in ("msg", "codes", "remedies") if key in failure}
-        return {"changed": True, "waits": True}
+        return False
 
     def _find_refusal(self) -> Result | None:
         """Return the failure of a host that could not stage its files; None if all could. A lost report is an error."""
         return next((report.refusal for report in self._run.read_reports().values() if report.refusal), None)
 
-    def abandon(self) -> Result | None:
+    def abandon(self) -> None:
         """If any host has refused to stage its files, delete the staged files of this one, and fail."""
         refusal = self._find_refusal()
         if refusal is None:
-            return None
+            return
         for node in self._run.nodes:
-            self._run.run_es_restore(node, "copied", delta={"abandon": True})
+            self._run.call(node_restore.abandon, self._run.order(node))
         if self._run.is_first_host:
             self._transfers.remove_relayed()
-        return {**(self._blame_scavenge() or refusal), "failed": True}
+        raise ModuleFailed({**(self._blame_scavenge() or refusal), "failed": True})
 
     def _blame_scavenge(self) -> Result | None:
         """Return the failure that names a scavenge, if one has replaced files that a host could not get; else None."""
@@ -425,29 +376,35 @@ class RestoreCoordinator:
         return None
 
     def _require_no_refusal(self) -> None:
-        """Raise ModuleFailed if a host could not stage its files. A copy of the playbook of 2.4.0 lacks ``abandon``."""
+        """Raise ModuleFailed if a host could not stage its files. Every step that deletes data checks this itself."""
         if refusal := self._find_refusal():
             text = f"The nodes are stopped, and still have their old data: {refusal['msg']}"
             raise ModuleFailed({**refusal, "msg": text, "failed": True})
 
-    def discard(self) -> Result:
+    def discard(self) -> bool:
         """DELETE the old data of this host's stopped nodes if the plan says so, and stage the rest of the backup."""
         self._require_no_refusal()
         run = self._run
         if run.host not in run.plan.delete_data_on:
-            return {}
+            return False
         run.hosts.show(f"{run.host}: deleting the old data, then copying the backup")
         self._transfers.delete_old_data_and_stage()
-        return {"changed": True}
+        return True
 
-    def replace(self) -> Result:
+    def replace(self) -> bool:
         """Move the data of this host's stopped nodes to before-restore-TIME, and the staged files into their place."""
         self._require_no_refusal()
-        changed, has_lost_hosts = False, bool(self._request.lost_hosts)
-        for node in self._run.nodes:
-            result = self._run.run_es_restore(node, "restored", outvote=has_lost_hosts, delta=self._staged_option)
-            changed |= result["changed"]
-        return {"changed": changed}
+        run, changed = self._run, False
+        for node in run.nodes:
+            done = self._replace(run.order_stopped(node))
+            run.warnings += done.warnings
+            if done.is_changed:
+                run.hosts.show(f"{run.name_node(node)}: {done.describe()}")
+                changed = True
+        return changed
+
+    def _replace(self, order: Order) -> Outcome:
+        return self._run.call(node_restore.replace, order)
 
     def review(self) -> None:
         """Describe the logs that were set aside on this host. Only now do they have the last events."""
@@ -456,33 +413,34 @@ class RestoreCoordinator:
             return
         with run.update_report() as report:
             try:
-                report.review = run.call(cut_task.review, self._data_directories, run.plan.history)
+                report.review = run.call(cut_task.review, self._query.data, run.plan.history)
             except ModuleFailed as failed:  # the restore itself has succeeded
                 unread: Survey = {"offers": [], "unread": [f"{run.host}: {failed}"], "ambiguous": [], "histories": []}
-                report.review = undo.Review(survey=unread, replaced=self._data_directories)
+                report.review = undo.Review(survey=unread, replaced=list(self._query.data))
 
-    def advise(self) -> Result:
-        """Complete the outcome with the command that undoes the restore, or the reason why there is none."""
+    def advise(self) -> outcome.Advice:
+        """Return the advice for the end, whose last line is the command that undoes the restore, or why none does."""
         run, request = self._run, self._request
+        run.require_approved_plan()
         if request.other_hosts:
-            line = "There is nothing to undo: the other nodes give these all later events again."
-            return {"outcome": outcome.build(run, line), "undo": ""}
-        found = self._find_undo()
-        lines = undo.format_undo(found, request.cluster, request.lost_hosts, run.cluster["version"])
-        return {"outcome": outcome.build(run, *lines), "undo": found.name}
+            return outcome.build(run, "There is nothing to undo: the other nodes give these all later events again.")
+        lines = undo.format_undo(self._find_undo(), request.cluster, request.lost_hosts, run.cluster["version"])
+        return outcome.build(run, *lines)
 
     def _find_undo(self) -> undo.Undo:
         """Find the set-aside log that undoes the restore."""
         return undo.find(self._run.reviews)
 
-    def finish(self) -> Result:
+    def finish(self) -> bool:
         """Record the end of the restore, and delete the derived backups and relayed files that only it has needed."""
         run, request, changed = self._run, self._request, False
         for node in self._recording_nodes:
-            changed |= run.run_es_restore(node, "finished")["changed"]
+            changed |= self._finish(run.order(node))
         if request.point is not None and (cluster := self._find_derived_backups()):
-            with run.state.lock("restore cuts"):  # hosts may share the directory
-                self._run_es_cut("remove", cluster=cluster, fetch=request.fetch_directory)
+            with run.state.lock_note("restore cuts"):  # hosts may share the directory
+                run.call(cut_task.remove, self._query._replace(cluster=cluster))
+                if run.is_first_host:
+                    cut_task.remove(self._controller_query._replace(cluster=cluster))
         if run.is_first_host:
             self._transfers.remove_relayed()
             if request.restore_again and not run.plan.must_replace:
@@ -491,27 +449,30 @@ class RestoreCoordinator:
                     f"{run.plan.history}. The cluster is healthy, and has all events written since. Run the "
                     "playbook again only if you want to take these away."
                 )
-        return {"changed": changed}
+        return changed
+
+    def _finish(self, order: Order) -> bool:
+        return self._run.call(node_restore.finish, order)
 
     def _find_derived_backups(self) -> str:
         """Return the cluster among whose backups this host may have derived ones, as 2.3.0 made them; else empty."""
         backups = self._run.read_report(self._run.host).backups or ()
         return self._request.cluster if any(BackupName.parse(each["name"]).is_cut for each in backups) else ""
 
-    def tidy(self) -> Result:
+    def tidy(self) -> bool:
         """Delete a before-restore-TIME without data, and let one host keep a backup that only the controller has."""
         run, changed = self._run, False
         review = run.read_report(run.host).review
         for node, old_log in zip(run.nodes, review["replaced"] if review else ()):
             if not old_log:
-                changed |= run.run_es_restore(node, "finished", delta={"room_for": 0})["changed"]
-        return {"changed": self._keep_backup() or changed}
+                changed |= run.call(node_restore.remove_empty_old_data, run.order(node))
+        return self._keep_backup() or changed
 
     def _keep_backup(self) -> bool:
         """Copy a restored backup that only the controller has to one host; return whether this one has got it."""
         run, request = self._run, self._request
         is_only_on_controller = request.point is None and not run.plan.backup_hosts and run.is_backup_on_controller
-        is_chosen = run.host == self._find_host_with_nodes(request.hosts)
+        is_chosen = run.host == run.find_host_with_nodes(request.hosts)
         return is_only_on_controller and is_chosen and self._transfers.keep_backup(run.nodes[0])
 
     def summarize(self) -> None:
@@ -526,16 +487,14 @@ class RestoreCoordinator:
         if not (fork := RestoreName.parse(history).fork):
             return None
         try:
-            offers = self._run_es_cut("survey", backup="", until=str(fork))["survey"]["offers"]
+            offers = self._run.call(cut_task.survey, self._query._replace(backup="", until=str(fork)))["survey"][
+                "offers"
+            ]
         except ModuleFailed:  # the restore itself has succeeded
             return None
         return next((offer for offer in offers if offer["history"] == history), None)
 
     # Shared by the steps
-
-    def _find_host_with_nodes(self, hosts: t.Iterable[str]) -> str:
-        """Return the first of these hosts that has a database node; empty if none has."""
-        return next((host for host in hosts if host != CONTROLLER and self._run.cluster["hosts"][host]["nodes"]), "")
 
     @property
     def _recording_nodes(self) -> list[NodePlan]:
@@ -543,30 +502,10 @@ class RestoreCoordinator:
         return [] if self._request.other_hosts else self._run.nodes
 
     @property
-    def _data_directories(self) -> list[str]:
-        """The directories with the logs of this host's nodes."""
-        return [str(node["options"]["Db"]) for node in self._run.nodes]
+    def _query(self) -> LogQuery:
+        return self._run.query_logs()
 
     @property
-    def _cut_options(self) -> Result:
-        """The options of es_cut for this host."""
-        run, request = self._run, self._request
-        return {
-            "cluster": request.source_cluster,
-            "target": request.cluster,
-            "backup": run.plan.backup,
-            "until": request.until,
-            "history": run.plan.history,
-            "version": run.cluster["version"],
-            "data": self._data_directories,
-            **run.backup_option,
-        }
-
-    @property
-    def _controller_options(self) -> Result:
-        """The options with which the code of es_cut reads the backups of the controller."""
-        return {**self._cut_options, "path": self._request.fetch_directory, "data": []}
-
-    def _run_es_cut(self, step: str, **options: object) -> Result:
-        """Run a step of the module es_cut, which reads the logs and backups of this host."""
-        return self._run.run_module("es_cut", {**self._cut_options, "step": step, **options})
+    def _controller_query(self) -> LogQuery:
+        """The same for the backups of the controller."""
+        return self._query._replace(path=self._request.fetch_directory, data=())

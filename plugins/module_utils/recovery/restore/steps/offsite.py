@@ -6,13 +6,13 @@ A log of the repository needs no copy on a host: its files are listed in the rep
 downloads those that it lacks. A backup is downloaded to this host if a point has to be found inside it, or if only the
 operator's own command can get it. It is then a local backup like any other.
 
-A restore of ``latest`` from the repository goes as follows. The module es_cut runs stored_task.py on the host.
+A restore of ``latest`` from the repository goes as follows. stored_task.py runs on the host.
 
 1. In the step decide, ``find_backup`` gets the name of the repository's latest log, which is a backup and any segments
-   that continue it (stored_task.list_stored). action/es_backup_find.py chooses between that and the other backups.
+   that continue it (stored_task.list_stored). backup_choice.py chooses between that and the other backups.
 2. ``provide_backup`` then lists its files as a blueprint (stored_task.describe_stored), and makes it the plan's source.
    The step download is then skipped, and describe only counts the dropped events.
-3. In the step stage, es_restore (node_restore.py) downloads the files on each host (stored_files.RepositoryStager).
+3. In the step stage, node_restore.py downloads the files on each host (stored_files.RepositoryStager).
 """
 
 from __future__ import annotations
@@ -21,9 +21,9 @@ import dataclasses
 import functools
 import typing as t
 
-from ....common.errors import ServiceError, read_problem
+from ....common.errors import HostError, ServiceError, read_problem
 from ....database.restore_name import RestoreName
-from ....host.coordination import ModuleFailed, Result
+from ....host.coordination import ModuleFailed
 from ...backup import catalog, download
 from ...repository.log_name import LogName
 from ..choice import source_choice, target_choice
@@ -31,8 +31,11 @@ from ..choice.candidates import SourceLog
 from ..choice.sources import REPOSITORY
 from ..staging import blueprint
 from ..stored import stored_task
+from ..stored.findings import Listing
 from ..stored.point_search import Action, Decision, PointSearch, Situation, has_intact_copy, refuse_early_end
 from ..stored.stored_reader import Description
+from . import receive_task
+from .backup_search import Found, Search
 from .run import RestoreRun
 
 if t.TYPE_CHECKING:
@@ -49,31 +52,20 @@ class Offsite:
 
     # A named backup
 
-    def find_backup(self, wanted: str) -> Result:
-        """Return what es_backup_find says of a name or of "latest". List the off-site backups only if needed."""
+    def find_backup(self, wanted: str) -> Found:
+        """Find the backup that a name or "latest" stands for. List the off-site backups only if needed."""
         run, request = self._run, self._request
-        machines = {}
-        for host in (*request.hosts, *request.other_hosts):
-            backups = run.read_report(host).backups
-            machines[host] = {} if backups is None else {"backups": backups}
-        offsite = {}
+        hosts = {host: run.read_report(host).backups for host in (*request.hosts, *request.other_hosts)}
+        away = None
         if request.list_command and wanted not in self._list_local_backups() and (wanted or request.point is None):
-            offsite = self._list_offsite_backups()
-        arguments = {
-            "source": request.source_cluster,
-            "backup": wanted,
-            "until": request.until,
-            "machines": machines,
-            "away": offsite,
-            "fetch": request.fetch_directory,
-            "can_receive": bool(request.receive_command),
-            "stored": self._list_repository(wanted),
-        }
-        return run.run_module("es_backup_find", arguments)
+            away = self._list_offsite_backups()
+        found = run.hosts.find_backup(Search(wanted, hosts, away, self._list_repository(wanted)))
+        run.warnings += found.warnings
+        return found
 
-    def provide_backup(self, found: Result) -> None:
+    def provide_backup(self, found: Found) -> None:
         """Make a source of the backup that ``find_backup`` has found only in off-site storage."""
-        run, name, is_stored = self._run, found["name"], bool(found.get("is_stored"))
+        run, name, is_stored = self._run, found.name, found.is_stored
         if is_stored and name in self._list_local_backups() and not self._has_stored_copy(name):
             raise download.report_namesake(name)
         if is_stored and self._request.point is None:
@@ -81,7 +73,7 @@ class Offsite:
         elif is_stored and (cut := self._cut_named_log(found)):
             run.store_plan(dataclasses.replace(run.plan, backup=""))  # all logs are surveyed, to compare them with it
             self._choose(cut.exact, cut.warnings)
-        elif found.get("searches_all_logs"):  # in the step download
+        elif found.searches_all_logs:  # in the step download
             run.store_plan(dataclasses.replace(run.plan, backup="", backup_hosts=()))
         elif self._request.is_dry_run:
             run.store_plan(dataclasses.replace(run.plan, reads_sources=False))
@@ -89,14 +81,14 @@ class Offsite:
             self.download_backup(name, is_stored=is_stored)
             run.store_plan(dataclasses.replace(run.plan, backup_hosts=(run.host,)))
 
-    def _cut_named_log(self, found: Result) -> stored_task.FoundPoint | None:
+    def _cut_named_log(self, found: Found) -> stored_task.FoundPoint | None:
         """Find the point in the segments of the log that backup_name names; None if it has to be found elsewhere.
 
         If that log has a rival, an interrupted restore has begun with it, or in an earlier release with any log. The
         end in the name of the restore tells which.
         """
-        plan, name, may_take_any = self._run.plan, found["name"], found.get("searches_all_logs")
-        if not found.get("has_rival") or (may_take_any and not plan.is_resumed):
+        plan, name, may_take_any = self._run.plan, found.name, found.searches_all_logs
+        if not found.has_rival or (may_take_any and not plan.is_resumed):
             return None
         cut = self._run.call(stored_task.find_stored_point, self._repository, str(self._request.until), name).at
         if may_take_any and cut.end != RestoreName.parse(plan.history).fork:
@@ -173,7 +165,7 @@ class Offsite:
             has_repository=bool(request.repository),
             version=self._run.cluster["version"],
             interrupted=plan.history if plan.is_resumed else "",
-            list_other_storage=(lambda: self._list_offsite_backups()["away"]) if request.list_command else None,
+            list_other_storage=self._list_offsite_backups if request.list_command else None,
             can_receive=bool(request.receive_command),
         )
         return PointSearch(self, situation, self._warn)
@@ -212,13 +204,15 @@ class Offsite:
     def download_backup(self, name: str, *, is_stored: bool) -> None:
         """Add an off-site backup to those of this host: from the repository, or with eventstore_backup_receive."""
         run, request = self._run, self._request
-        stored = {"repository": run.repository_option, "as_of": request.repository_as_of}
-        source = stored if is_stored else {"command": request.receive_command}
-        arguments = {"cluster": request.source_cluster, "backup": name, **source, **run.backup_option}
-        run.run_module("es_backup_receive", arguments)
+        self._require_linux("eventstore_backup_repository" if is_stored else "eventstore_backup_receive")
+        query = run.locate_backups()._replace(backup=name)
+        if is_stored:
+            run.call(receive_task.from_repository, query, self._repository)
+        else:
+            run.call(receive_task.with_command, query, request.receive_command)
         self.downloaded.append(name)
 
-    def _list_repository(self, wanted: str) -> Result | None:
+    def _list_repository(self, wanted: str) -> Listing | None:
         """List the repository's backups, unless there is none or a host has a good copy of the wanted one."""
         if not self._request.repository or (not wanted and self._request.point is not None):
             return None
@@ -228,9 +222,13 @@ class Offsite:
         return self._listing
 
     @functools.cached_property
-    def _listing(self) -> Result | None:
+    def _listing(self) -> Listing | None:
         """The backups of the repository, and its latest log. None on Windows."""
-        return self._run.run_module("es_cut", {**self._repository, "step": "list_stored"}).get("stored")
+        if self._run.is_windows:
+            return None
+        found = self._run.call(stored_task.list_stored, self._repository)
+        self._run.warnings += found.get("warnings", ())
+        return found
 
     def _list_local_backups(self) -> list[str]:
         """List the names of the backups that any host had when the run began, or has got since."""
@@ -239,14 +237,20 @@ class Offsite:
             names += [backup["name"] for backup in report.backups or ()]
         return names
 
-    def _list_offsite_backups(self) -> Result:
-        """Run eventstore_backup_list on this host. The result has the names in ``away``."""
-        arguments = {"cluster": self._request.source_cluster, "command": self._request.list_command}
-        return self._run.run_module("es_backup_info", arguments)
+    def _list_offsite_backups(self) -> list[str]:
+        """Run eventstore_backup_list on this host."""
+        self._require_linux("eventstore_backup_list")
+        return self._run.call(catalog.list_away, self._request.list_command)
+
+    def _require_linux(self, variable: str) -> None:
+        if self._run.is_windows:
+            hint = "Nothing was changed. Remove it from the inventory"
+            raise HostError(f"{variable} does not run on Windows", where=self._run.host, hint=hint)
 
     @property
-    def _repository(self) -> Result:
-        """The options with which this host opens the repository."""
-        request = self._request
-        options = {"cluster": request.source_cluster, "target": request.cluster, "as_of": request.repository_as_of}
-        return {**options, "repository": self._run.repository_option, "location": request.repository}
+    def _repository(self) -> stored_task.Access:
+        """How this host opens the repository."""
+        request, file = self._request, self._run.repository_settings
+        return stored_task.Access(
+            request.source_cluster, file, request.cluster, location=request.repository, as_of=request.repository_as_of
+        )

@@ -23,10 +23,11 @@ from ..choice.source_choice import name_directory
 from ..choice.undo import advise_restore, build_restore
 from ..stored import other_logs
 from .request import RestoreRequest
-from .run import Comparison, HostReport, RestoreRun
+from .run import HostReport, RestoreRun
 
 if t.TYPE_CHECKING:
     from ..choice.candidates import Offer
+    from .cut_task import Comparison
     from .plan import RestorePlan
 
 
@@ -38,9 +39,17 @@ _DAY_S = 86400
 _SINCE = "the events written since this restore"
 
 
+class Advice(t.TypedDict):
+    """The ``facts`` for the HTML report, and what the operator has ``to_do``."""
+
+    title: str
+    facts: list[str]
+    to_do: list[str]
+
+
 def warn_of_revival(plan: RestorePlan, offer: Offer | None, comparison: Comparison | None) -> list[str]:
     """Warn if erased events can come back. The repository's segments do not show whether any were erased."""
-    if plan.stored_log and not (comparison and comparison["is_unerased"]):
+    if plan.stored_log and not (comparison and comparison.is_unerased):
         return [losses.format_revival(LogName.find_backup(plan.stored_log))]
     return [losses.format_revival(offer["base"])] if offer and offer["may_revive"] else []
 
@@ -86,18 +95,13 @@ def _build_command(request: RestoreRequest, source: t.Mapping[str, str]) -> Play
     return build_restore(source, request.cluster, request.lost_hosts, request.repository_as_of)
 
 
-def build(run: RestoreRun, *last_lines: str) -> Result:
-    """Return the ``facts`` for the HTML report, and what the operator has ``to_do``."""
+def build(run: RestoreRun, *last_lines: str) -> Advice:
     request, plan, to_do = run.request, run.plan, []
     version = run.cluster["version"]
     traits = server_traits.traits(version)
     if not (request.other_hosts or _has_kept_all(run, "last")):
-        has_users = (
-            traits.managers or run.cluster.get("tls", {}) is not None
-        )  # from 20.6 on, a cluster without TLS checks no password
         to_do += losses.advise_clients(
             plan.shared,
-            has_old_passwords=has_users and not request.clone_of,
             has_connectors="Connectors" in option_set("database", version).sections and not request.clone_of,
         )
     if not request.other_hosts and traits.secondary_indexes:

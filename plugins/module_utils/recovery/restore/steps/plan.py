@@ -24,6 +24,7 @@ class RestorePlan:
     must_stage: bool = True  # some nodes lack their new files
     must_replace: bool = True  # some nodes still have their old data
     backup: str = ""  # the named backup; empty if any log may serve
+    named: str = ""  # the backup by which a later run recognises this one; for a clone, that of the other cluster
     backup_hosts: t.Sequence[str] = ()  # the hosts that have ``backup``
     reads_sources: bool = True  # false if no source is needed, or if it is not downloaded
     offsite_backup: str = ""  # the backup that would have to be downloaded for a preview

@@ -40,7 +40,7 @@ class Refusal(Exception):
 
 
 class StagedFiles(t.TypedDict):
-    """What es_restore reports of the complete set of new files that an earlier run has left on a node."""
+    """The complete set of new files that an earlier run has left on a node."""
 
     purpose: str  # the name of the blueprint
     history: str  # the name of the restore; empty up to 2.3.0

@@ -23,7 +23,7 @@ class RestoreRequest:
 
     source_cluster: str = ""  # whose backups and logs are read
     backup: str = ""  # backup_name, which can be "latest"
-    until: str | None = None  # restore_until as typed, for the modules; None for a whole backup
+    until: str | None = None  # restore_until as typed; None for a whole backup
     point: Point | None = field(init=False)
     clone_of: str = ""  # empty for a restore
     clone_copy: str = ""  # the backup with new passwords that a clone has made, and now restores

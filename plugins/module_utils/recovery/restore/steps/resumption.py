@@ -16,7 +16,7 @@ from ....database.lineage import History
 from ....database.log import points
 from ....database.restore_name import RestoreName
 
-# What es_preflight has found on each node of the cluster, by HOST/NODE.
+# What preflight has found on each node of the cluster, by HOST/NODE.
 Nodes = t.Mapping[str, t.Mapping[str, t.Any]]
 _SINCE = "all events written since"
 _OLD_DATA = f"Nothing was restored. To get the events that the earlier restore has set aside, see {Playbook('backups')}"

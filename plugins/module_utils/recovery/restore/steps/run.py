@@ -13,35 +13,61 @@ from pathlib import Path
 from ....common.errors import Again, Remedy, ServiceError
 from ....common.explanations import explain
 from ....database import backup_manifest
-from ....host import calls
+from ....host.coordination import Note, Notes
+from ...backup import store
 from ...repository import settings
 from ..choice import target_choice
-from ..choice.sources import REPOSITORY
+from ..choice.sources import REPOSITORY, LogQuery
 from ..staging.blueprint import Blueprint
 from ..stored.other_logs import OtherLog
+from . import node_restore
+from .node_restore import Order
 from .plan import RestorePlan
 
 if t.TYPE_CHECKING:
-    from ....config.plan_types import NodePlan, Plan
-    from ....host.coordination import Arguments, Hosts, Result, RunState
+    from ....cluster.gossip.types import ClusterFacts
+    from ....config.plan_types import Cluster, NodePlan, Plan
+    from ....host.calls import P, R
+    from ....host.coordination import Notebook, Result
     from ..choice.candidates import Offer, Survey
     from ..choice.target_choice import HostLogs
     from ..choice.undo import Review
     from ..staging.costs import Cost
+    from .backup_search import Found, Search
+    from .cut_task import Comparison
     from .planner import StagedFiles
     from .request import RestoreRequest
+    from .resumption import Nodes
 
 CONTROLLER = ""  # in place of the name of a host
-_PLAN, _STAGED_CLONE = "restore plan", "restore staged clone"
 
 
-class Comparison(t.TypedDict):
-    """How the longest log of the nodes differs from the restored one."""
+class Host(t.Protocol):
+    """The host of one task, and what the controller knows. See plugin_utils/steps/restore_host.py."""
 
-    shared: int | None  # the position up to which they are equal
-    dropped: list[str]  # lines about the events that are lost
-    applied: list[str]  # lines about the deletions that come back
-    is_unerased: bool  # it is of the same database, and no scavenge or redaction has rewritten it
+    def call(self, function: t.Callable[P, R], /, *arguments: P.args, **keywords: P.kwargs) -> R:
+        """Run a function on this host, which runs Linux, or raise ModuleFailed."""
+
+    def show(self, line: str) -> None:
+        """Print a line at once."""
+
+    def show_plan(self, lines: t.Sequence[str]) -> None:
+        """Print the plan. A dry run also writes it into the HTML report, if one is wanted."""
+
+    def find_backup(self, search: Search) -> Found:
+        """Decide which backup the operator means; raise ServiceError if that is in doubt."""
+
+    def read_gossip(self) -> ClusterFacts | None:
+        """Return the state of the running cluster; None if no task has asked for it."""
+
+    def read_nodes(self) -> Nodes:
+        """Return what preflight has found in the files of each node."""
+
+    def read_cluster(self) -> Cluster:
+        """Return the cluster with its CA certificates, so that a host can ask the nodes."""
+
+    def find_hold_owner(self) -> str:
+        """Return the owner as which this run holds the nodes of this host; empty if it holds none."""
 
 
 @dataclass
@@ -53,7 +79,7 @@ class HostReport:
 
     # look
     clock: str = ""
-    backups: list[Result] | None = None  # as es_backup_info lists them; None if the host has not answered
+    backups: list[Result] | None = None  # as catalog.describe lists them; None if the host has not answered
     staged: dict[str, StagedFiles] = field(default_factory=dict)  # by node
     # survey
     logs: HostLogs | None = None
@@ -77,17 +103,23 @@ class HostReport:
     review: Review | None = None
 
 
+_PLAN: Note[RestorePlan | None] = Note("restore plan")  # None from the first step until the draft
+_REPORTS: Notes[HostReport] = Notes("restore report")
+_WAITS: Notes[bool] = Notes("restore waits")  # by host: it still lacks files after the step stage
+_STAGED_CLONE: Note[dict[str, str]] = Note("restore staged clone", lasts_for_playbook=True)
+
+
 class RestoreRun:
-    """One host's view of a restore, during one task. ``warnings``: those of the modules that it has run."""
+    """One host's view of a restore, during one task. ``warnings``: for the result of that task."""
 
     def __init__(
-        self, request: RestoreRequest, cluster: Plan, host: str, hosts: Hosts, state: RunState, backup_directory: str
+        self, request: RestoreRequest, cluster: Plan, host: str, hosts: Host, state: Notebook, backup_directory: str
     ) -> None:
         """``cluster``: what the inventory says. ``backup_directory``: on this host; empty for the default."""
         self.request, self.cluster, self.host, self.hosts, self.state = request, cluster, host, hosts, state
         self.backup_directory = backup_directory
         self.nodes: list[NodePlan] = cluster["hosts"][host]["nodes"]
-        self.warnings: list[object] = []
+        self.warnings: list[str] = []
         self._reports: dict[str, HostReport] = {}
 
     @property
@@ -100,29 +132,32 @@ class RestoreRun:
         """Whether this host runs Windows, where only whole backups are restored."""
         return self.cluster["hosts"][self.host]["platform"] == "windows"
 
+    def find_host_with_nodes(self, hosts: t.Iterable[str]) -> str:
+        """Return the first of these hosts that has a database node; empty if none has."""
+        return next((host for host in hosts if host != CONTROLLER and self.cluster["hosts"][host]["nodes"]), "")
+
     # The state of the run
 
     def reset_state(self) -> None:
-        """Begin with an empty report, and on the first host with no plan: a clone plans twice in one run."""
+        """Begin with an empty report, and on the first host with no plan."""
         for host in (self.host, CONTROLLER, REPOSITORY) if self.is_first_host else (self.host,):
             self._store_report(host, HostReport())
         if self.is_first_host:
-            self.state.store(_PLAN, None)
+            self.state.keep(_PLAN, None)
 
     @functools.cached_property
     def plan(self) -> RestorePlan:
         """The plan or its draft. Raises ServiceError if there is none."""
-        stored = self.state.load(_PLAN, is_required=True)
+        stored = self.state.need(_PLAN)
         if stored is None:
             raise _report_wrong_order("has no plan yet")
-        fields: Result = {name: tuple(it) if isinstance(it, list) else it for name, it in stored.items()}
-        return RestorePlan(**fields)
+        return stored
 
     def store_plan(self, plan: RestorePlan) -> None:
         """Replace the draft of the plan; raise ServiceError if a plan is already approved."""
-        if self.state.load(_PLAN, is_required=True) and self.plan.is_approved:
+        if self.state.need(_PLAN) and self.plan.is_approved:
             raise _report_wrong_order("has an approved plan, which cannot be changed")
-        self.state.store(_PLAN, vars(plan))
+        self.state.keep(_PLAN, plan)
         self.plan = plan
 
     def require_approved_plan(self) -> None:
@@ -133,9 +168,9 @@ class RestoreRun:
     def read_report(self, host: str) -> HostReport:
         """Return the report of a host, CONTROLLER or REPOSITORY; raise ServiceError if it is lost."""
         if host not in self._reports:
-            is_required = host not in self.request.other_hosts  # which may be unreachable
-            stored = self.state.load(f"restore report {host}", is_required=is_required)
-            self._reports[host] = HostReport(**(stored or {}))
+            read = self.state.recall if host in self.request.other_hosts else self.state.need  # it may be unreachable
+            found = read(_REPORTS.of(host))
+            self._reports[host] = found or HostReport()
         return self._reports[host]
 
     def read_reports(self) -> dict[str, HostReport]:
@@ -153,7 +188,7 @@ class RestoreRun:
 
     def _store_report(self, host: str, report: HostReport) -> None:
         """Write a report for the later tasks, or raise ServiceError."""
-        self.state.store(f"restore report {host}", vars(report))
+        self.state.keep(_REPORTS.of(host), report)
         self._reports[host] = report
 
     @property
@@ -202,13 +237,18 @@ class RestoreRun:
 
     def record_staging(self, *, waits: bool) -> None:
         """Tell the other hosts whether this one still lacks files after the step stage."""
-        self.state.store(f"restore waits {self.host}", waits)
+        self.state.keep(_WAITS.of(self.host), waits)
 
     @property
     def waiting_hosts(self) -> list[str]:
         """The hosts that could not stage all their files. Raises ServiceError if one has not recorded its staging."""
         hosts = self.request.hosts if self.plan.must_stage else ()
-        return [host for host in hosts if self.state.load(f"restore waits {host}", is_required=True)]
+        return [host for host in hosts if self.state.need(_WAITS.of(host))]
+
+    @property
+    def outside_sources(self) -> list[str]:
+        """The hosts outside of --limit that have the backup."""
+        return [host for host in self.plan.backup_hosts if host in self.request.other_hosts]
 
     def list_sources(self) -> dict[str, str]:
         """Return the packed blueprints by host, the nearest first. A copy of a backup without its index comes last."""
@@ -220,9 +260,14 @@ class RestoreRun:
         order = sorted(found, key=lambda host: not Blueprint.unpack(found[host]).indexed)
         return {host: found[host] for host in order}
 
+    def record_staged_clone(self, blueprint: str) -> None:
+        """Keep the packed blueprint of a clone that this host has made of its draft, for the second half."""
+        self.state.keep(_STAGED_CLONE, {self.host: blueprint})
+
     def read_staged_clone(self) -> dict[str, str]:
         """In the second half of a clone, return the packed blueprint of the files that one host has staged, by host."""
-        return dict(self.state.load(_STAGED_CLONE) or {}) if self.request.clone_copy else {}
+        staged = self.state.recall(_STAGED_CLONE)
+        return staged if staged and self.request.clone_copy else {}
 
     @property
     def fetched_backup(self) -> Path:
@@ -234,83 +279,83 @@ class RestoreRun:
         """Whether the backup of the plan is among the fetched ones."""
         return (self.fetched_backup / backup_manifest.MANIFEST).exists()
 
-    # The modules
+    # The work on the host
 
-    def run_module(self, module: str, arguments: Arguments, *, check: bool = False) -> Result:
-        """Run a module on this host and collect its warnings; raise ModuleFailed if it fails."""
-        result = self.hosts.run(self.host, module, arguments, check=check)
-        self.warnings += result.pop("warnings", ())
-        return result
+    def call(self, function: t.Callable[P, R], /, *arguments: P.args, **keywords: P.kwargs) -> R:
+        """Run a function on this host, or raise ModuleFailed."""
+        return self.hosts.call(function, *arguments, **keywords)
 
-    def call(self, function: t.Callable[calls.P, calls.R], /, *given: calls.P.args, **named: calls.P.kwargs) -> calls.R:
-        """Run a function on this host through es_cut, or raise ModuleFailed."""
-        options = {"step": "call", "cluster": self.request.source_cluster, "call": calls.pack(function, given, named)}
-        return calls.unpack(self.host, function, self.run_module("es_cut", options))
+    def locate_backups(self) -> LogQuery:
+        """Return where this host has the backups of the source cluster."""
+        return LogQuery(self.request.source_cluster, self.backup_directory or store.DIRECTORY)
+
+    def query_logs(self) -> LogQuery:
+        """Return the logs and backups of this host, and what is sought in them. A clone's copy ends at the point."""
+        return self.locate_backups()._replace(
+            data=[str(node["options"]["Db"]) for node in self.nodes],
+            target=self.request.cluster,
+            backup=self.plan.backup,
+            until=None if self.request.clone_copy else self.request.until,
+            version=self.cluster["version"],
+        )
 
     @property
-    def backup_option(self) -> Result:
-        """The option with which a module finds the backups of this host."""
-        return {"path": self.backup_directory} if self.backup_directory else {}
-
-    @property
-    def repository_option(self) -> str:
-        """The file with the repository's settings on this host, which modules take as the option repository."""
+    def repository_settings(self) -> str:
+        """The file with the repository's settings on this host."""
         return settings.locate(self.cluster["hosts"][self.host])
 
     def name_node(self, node: NodePlan) -> str:
         """Return HOST/NODE for a node of this host."""
         return f"{self.host}/{node['name']}"
 
-    def run_es_restore(self, node: NodePlan, state: str, *, check: bool = False, **options: object) -> Result:
-        """Run the module es_restore for a node of this host, with the backup and the history of the plan."""
-        arguments = {
-            "name": self.name_node(node),
-            "state": state,
-            "backup": "",
-            "data": node["options"]["Db"],
-            "index": node["options"].get("Index"),
-            "config": node["config"],
-            "environment": node["environment"],
-            "home": self.cluster["hosts"][self.host]["software"]["home"],
-            "version": self.cluster["version"],
-            "cluster": self.cluster["cluster"],
-            **self.backup_option,
-        }
-        if state != "checked":  # which runs before there is a plan
-            arguments |= {"backup": self.plan.backup, "history": self.plan.history or None}
-        return self.run_module("es_restore", {**arguments, **options}, check=check)
+    def locate_node(self, node: NodePlan) -> Order:
+        """Return the order for a node of this host, as far as it is known before there is a plan."""
+        return Order(
+            self.name_node(node),
+            self.cluster["cluster"],
+            self.cluster["version"],
+            data=str(node["options"]["Db"]),
+            index=str(node["options"].get("Index") or ""),
+            config=node["config"],
+            home=self.cluster["hosts"][self.host]["software"]["home"],
+            environment=node["environment"],
+            path=self.backup_directory or store.DIRECTORY,
+        )
 
-    def build_delta_option(self, node: NodePlan, source_host: str, blueprint: str) -> Result:
-        """Return the option delta of es_restore with which a node measures or stages files, deleting no data."""
-        manager = self.cluster["hosts"][self.host]["manager"]
-        return {
-            "blueprint": blueprint,
-            "is_local": source_host == self.host,
-            "repository": self.repository_option if source_host == REPOSITORY else None,
-            "verify": bool(self.plan.backup),  # a named backup may be meant as a repair
-            "service": (manager or node)["service"],
-            "only_kept": False,
-            "discard": False,
-            "discard_index": False,
-        }
+    def order(self, node: NodePlan) -> Order:
+        """Return the order for a node of this host, with the backup and the history of the plan."""
+        return self.locate_node(node)._replace(backup=self.plan.backup, history=self.plan.history)
+
+    def order_stopped(self, node: NodePlan) -> Order:
+        """Add what a node needs to make sure that it is stopped, before its data are touched."""
+        return self.order(node)._replace(
+            cluster=self.hosts.read_cluster(),
+            hold_owner=self.hosts.find_hold_owner(),
+            outvote=bool(self.request.lost_hosts),
+        )
+
+    def describe_source(self, source_host: str, blueprint: str) -> node_restore.Source:
+        return node_restore.Source(
+            blueprint,
+            is_local=source_host == self.host,
+            repository=self.repository_settings if source_host == REPOSITORY else "",
+            verify=bool(self.plan.backup),  # a named backup may be meant as a repair
+        )
 
     def measure_node(self, node: NodePlan, sources: t.Mapping[str, str]) -> Cost | None:
         """Work out what the first of these sources costs a node; None if this restore has replaced its data already."""
         source_host = next(iter(sources))
-        delta = self.build_delta_option(node, source_host, sources[source_host])
+        source = self.describe_source(source_host, sources[source_host])
+        service = (self.cluster["hosts"][self.host]["manager"] or node)["service"]
         explain(f"compares the files of node {node['name']} with those on {source_host or 'the controller'}")
-        cost: Cost | None = self.run_es_restore(node, "copied", check=True, delta=delta).get("cost")
-        if cost is None:
+        found = self.call(node_restore.measure, self.order(node), source, service)
+        self.warnings += found.warnings
+        if found.cost is None:
             explain(f"passes over node {node['name']}: an interrupted run has already restored it")
-        return cost
-
-
-def record_staged_clone(state: RunState, host: str, blueprint: str) -> None:
-    """Keep the packed blueprint of a clone that a host has made of its draft, for the second half of the playbook."""
-    state.store(_STAGED_CLONE, {host: blueprint})
+        return found.cost
 
 
 def _report_wrong_order(problem: str) -> ServiceError:
     """Return the error for a playbook that runs the steps of a restore in the wrong order."""
     remedy = Remedy("To plan the restore from its first step", Again())
-    return ServiceError(f"this run {problem}", where="es_restore_step", remedies=[remedy])
+    return ServiceError(f"this run {problem}", where="playbook restore", remedies=[remedy])

@@ -36,7 +36,7 @@ class _OfVersion(t.TypedDict, total=False):
 
 
 class OtherLog(_OfVersion):
-    """A log with records that another one lacks, as es_cut returns it."""
+    """A log with records that another one lacks."""
 
     name: str  # for backup_name; empty if missing or corrupt files keep these records from being restored
     until: str  # the time of its last record

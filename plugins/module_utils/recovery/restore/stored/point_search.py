@@ -23,7 +23,6 @@ from ..choice.candidates import Candidate, CutFacts, Offer, list_candidates
 from ..choice.sources import can_start_with
 from ..staging.blueprint import Blueprint
 from .preferences import Rule, list_rules
-from .stored_files import CORRUPT
 from .stored_logs import suggest_name
 from .stored_reader import Description
 from .stored_task import AroundPoint, FoundPoint
@@ -303,18 +302,11 @@ class PointSearch:
     # The best local log may lack events
 
     def _look_for_more(self, point: Point, source: Offer) -> Decision:
-        """Do ``_compare_with_storage``. If the storage cannot even be listed, warn, and stay with the local log."""
+        """Do ``_compare_with_storage``. If the storage cannot be used, refuse, and offer the end of the local log."""
         local, shorter = Candidate.parse(source["machine"], source), source_choice.suggest_end(source)
         if local.record_before.time + 1 == point.value and not self._situation.interrupted:  # no record can be missing
             return _USE_HOSTS
         with refuse_early_end(shorter):
-            try:
-                self.look_around(point)
-            except _FAILURES as error:
-                if _is_corruption(error):  # of a file that leads to that time
-                    raise
-                self._warn(f"The repository may have more events up to that time, but cannot be used: {error}")
-                return _USE_HOSTS
             return self._compare_with_storage(point, local)._replace(shorter=shorter)
 
     def _compare_with_storage(self, point: Point, local: Candidate) -> Decision:
@@ -372,11 +364,7 @@ class PointSearch:
         is_proven = any(log.reaches_point and log.is_marked_like(local) for log in witnesses)
         if is_proven or not (local.copied_at and list_others and self._situation.can_receive):
             return ""
-        try:
-            names = sorted({local.name, *list_others()})
-        except ModuleFailed as error:
-            self._warn(f"Off-site storage may have more events up to that time, but cannot be used: {error}")
-            return ""
+        names = sorted({local.name, *list_others()})
         later = [name for name in names if (BackupName.parse(name).ticks or 0) >= point.value]
         return next((name for name in later[:2] if name not in self._list_usable_backups()), "")
 
@@ -405,13 +393,6 @@ def refuse_early_end(shorter: Remedy | None) -> t.Iterator[None]:
             codes=[source_choice.NOT_IN_LOG],
             remedies=[Remedy("When you have fixed that", Again()), shorter],
         ) from None
-
-
-def _is_corruption(error: Exception) -> bool:
-    """Tell whether the repository has answered, but with a corrupt or missing file."""
-    if isinstance(error, ModuleFailed):
-        return CORRUPT in error.result.get("codes", ())
-    return isinstance(error, CorruptionError)
 
 
 def _use_stored(found: FoundPoint) -> Decision:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The steps of es_cut and es_backup_receive that read the repository. None of them changes it."""
+"""What the playbooks read from the repository. Nothing here changes it."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ import zlib
 from pathlib import Path
 
 from ....common import data_files
+from ....common.dry_runs import read_only
 from ....common.errors import (
     Again,
     CorruptionError,
@@ -54,6 +55,7 @@ from ..choice import candidates
 from ..choice.source_choice import NOT_IN_LOG, pick_download
 from ..choice.undo import build_restore
 from . import stored_choice, stored_cut, stored_files, stored_logs, stored_spans
+from .findings import Listing, Protection, StoredBackup
 from .other_logs import Branches
 from .stored_choice import View
 from .stored_logs import StoredLog
@@ -62,9 +64,22 @@ from .stored_reader import Description, StoredReader
 if t.TYPE_CHECKING:
     from ...repository.manifest import Manifest
 
-Params = t.Mapping[str, t.Any]
-Result = dict[str, t.Any]
 CHECK_S = 30.0
+
+
+class Access(t.NamedTuple):
+    """How a host opens the repository of a ``cluster``. ``target``: the cluster that is restored, if it is another.
+
+    ``location``: the one that the host's ``settings_file`` must name. ``as_of``: the time at which a versioned bucket
+    is read. ``settings``: those of the inventory, with secrets, for a host that lacks the file.
+    """
+
+    cluster: str
+    settings_file: str
+    target: str = ""
+    location: str = ""
+    as_of: str = ""
+    settings: str = ""
 
 
 class FoundPoint(t.NamedTuple):
@@ -101,7 +116,7 @@ class AroundPoint(t.NamedTuple):
 
     at: FoundPoint = FoundPoint()
     earlier: t.Sequence[FoundPoint] = ()
-    backups: t.Sequence[Result] = ()
+    backups: t.Sequence[StoredBackup] = ()
 
 
 class Latest(t.NamedTuple):
@@ -119,40 +134,34 @@ class Latest(t.NamedTuple):
         """The value of backup_name for the log; empty if there is none."""
         return self.log.name if self.log else ""
 
-    def facts(self) -> Result:
-        """Return the keys for the result of the module."""
-        until = format_time(self.log.last_ticks) if self.log else ""
-        doubt = self.doubt.facts() if self.doubt else None
-        return {"latest": self.name, "until": until, "doubt": doubt, "doubt_until": self.doubt_until}
-
 
 class _NoOriginal(Exception):
     """The storage works, and has no repository of the original of a clone, which need not have one."""
 
 
-def open_repository(params: Params, keep_alive: t.Callable[[], None] = lambda: None) -> storage.Repository:
+def open_repository(access: Access, keep_alive: t.Callable[[], None] = lambda: None) -> storage.Repository:
     """Open the repository with this host's settings; raise StorageError if the inventory names another one.
 
     A host that has no settings uses those of the inventory, if the task has brought them.
     """
-    if params.get("settings") and not os.path.exists(params["repository"]):
-        given = rclone_setup.adopt_login(settings.Settings.from_dict(json.loads(params["settings"])))
-        stored = dataclasses.replace(given, as_of=settings.read_as_of(params["as_of"]))
+    if access.settings and not os.path.exists(access.settings_file):
+        given = rclone_setup.adopt_login(settings.Settings.from_dict(json.loads(access.settings)))
+        stored = dataclasses.replace(given, as_of=settings.read_as_of(access.as_of))
     else:
-        stored = settings.load(params["repository"], params.get("as_of"))
-    if (location := params.get("location")) and location.rstrip("/") != stored.location.rstrip("/"):
+        stored = settings.load(access.settings_file, access.as_of)
+    if access.location and access.location.rstrip("/") != stored.location.rstrip("/"):
         raise StorageError(
             f"this host is set up for {stored.location}, but {settings.LOCATION} names another location",
-            where=params["repository"],
+            where=access.settings_file,
             codes=[STORAGE],
             remedies=[Remedy("To store the new settings", Playbook("site"))],
         )
     try:
-        return storage.open_repository(stored, params["cluster"], keep_alive=keep_alive)
+        return storage.open_repository(stored, access.cluster, keep_alive=keep_alive)
     except storage.NoRepository:
-        if params["target"] in ("", params["cluster"]):
+        if access.target in ("", access.cluster):
             raise
-    storage.open_repository(stored, params["target"])  # site has begun this one, so it is missing only in an outage
+    storage.open_repository(stored, access.target)  # site has begun this one, so it is missing only in an outage
     raise _NoOriginal
 
 
@@ -172,65 +181,71 @@ def open_log(
     return StoredReader(repository, log, max((each.epoch_number for each in own), default=-1)), own
 
 
-def list_stored(params: Params) -> Result:
+@read_only
+def list_stored(access: Access) -> Listing:
     """List the backups in the repository, and name its latest log. A failure is returned: a host may have a backup."""
-    return _list(params, checks_files=False)  # the restore checks the one log that it takes
+    return _list(access, checks_files=False)  # the restore checks the one log that it takes
 
 
-def check_stored(params: Params) -> Result:
+@read_only
+def check_stored(access: Access) -> Listing:
     """Do as ``list_stored``, but offer only what is stored intact, and add the times that can be restored."""
-    return _list(params, checks_files=True)
+    return _list(access, checks_files=True)
 
 
-def _list(params: Params, *, checks_files: bool) -> Result:
+def _list(access: Access, *, checks_files: bool) -> Listing:
     """Return the result of ``list_stored`` or ``check_stored``."""
-    found: Result = {"backups": [], "latest": "", "until": "", "error": None, "doubt": None}
+    found = Listing(backups=[], latest="", until="", error=None, doubt=None)
     try:
-        survey = Survey(open_repository(params), with_archived=not checks_files)
-        found |= {"backups": list(map(_describe_listed, survey.backups)), "location": survey.repository.rclone.location}
+        survey = Survey(open_repository(access), with_archived=not checks_files)
+        found["backups"] = list(map(_describe_listed, survey.backups))
+        found["location"] = survey.repository.rclone.location
         if not survey.names:  # the name of the cluster may be wrong
             with contextlib.suppress(StorageError):  # a key can be limited to one directory
                 found["neighbours"] = sorted(
                     {it[:-1] for it in survey.repository.rclone.list_neighbours() if it.endswith("/")}
-                    - {params["cluster"]}
+                    - {access.cluster}
                 )
         if checks_files:
             found["lost"] = {name: len(keys) for name, keys in survey.list_lost_files(survey.names).items()}
             survey.left_out = set(found["lost"])
         latest = describe_latest(survey)
-        found |= latest.facts()
+        found["latest"], found["until"] = latest.name, format_time(latest.log.last_ticks) if latest.log else ""
+        found["doubt"], found["doubt_until"] = latest.doubt.facts() if latest.doubt else None, latest.doubt_until
         if (claim := survey.claims.newest).given_up:
-            found |= {"claimed": claim.history, "given_up": sorted(claim.given_up)}
+            found["claimed"], found["given_up"] = claim.history, sorted(claim.given_up)
         if latest.log:
             branches = Branches(survey, latest.log)
             found["others"] = branches.list_others()
             found["last_event"] = branches.name_last_event() if checks_files else ""
         if checks_files:
-            found["as_of"] = params.get("as_of") or ""
-            found["doubt"] = latest.doubt and _suggest_restores(latest.doubt, params["cluster"], found["as_of"])
+            found["as_of"] = access.as_of
+            if latest.doubt:
+                found["doubt"] = _suggest_restores(latest.doubt, access.cluster, access.as_of).facts()
             found["spans"], found["unlisted_spans"] = stored_spans.find_spans(survey)
     except _NoOriginal:
-        return {"changed": False, "stored": found}
+        return found
     except EventStoreError as error:
         found["lacks_rclone"] = not rclone.find_program()
-        return {"changed": False, "stored": {**found, "latest": "", "error": error.as_problem(STORAGE).facts()}}
-    warnings = [f"Backup {each.name} of the repository cannot be restored: {each.reason}" for each in survey.unreadable]
-    return {"changed": False, "stored": found, **({"warnings": warnings} if warnings else {})}
+        return {**found, "latest": "", "error": error.as_problem(STORAGE).facts()}
+    if unreadable := survey.unreadable:
+        found["warnings"] = [f"Backup {it.name} of the repository cannot be restored: {it.reason}" for it in unreadable]
+    return found
 
 
-def _suggest_restores(problem: Problem, cluster: str, as_of: str = "") -> ProblemFacts:
+def _suggest_restores(problem: Problem, cluster: str, as_of: str = "") -> Problem:
     """Return a refusal of a restore as playbook backups shows it, where "the same command" would restore nothing."""
     remedies = []
     for remedy in problem.remedies:
         if isinstance(again := remedy.commands[0], Again):
-            restore = build_restore(again.variables, cluster, as_of=as_of)
+            restore = build_restore(again.variables, "", as_of=as_of)  # the cluster may be running
             remedies.append(Remedy(remedy.purpose, restore, discards=remedy.discards))
     if problem.code == lookup.CONTESTED:
         remedies.append(standing.suggest_claim(cluster))
-    return Problem(problem.code, problem.text, "", remedies=remedies).facts()
+    return Problem(problem.code, problem.text, "", remedies=remedies)
 
 
-def _advise_running_cluster(problem: Problem, cluster: str) -> ProblemFacts:
+def _advise_running_cluster(problem: Problem, cluster: str) -> Problem:
     """Return a refusal of a restore as playbook status shows it. The nodes still have what the repository lacks."""
     if problem.code == lookup.CONTESTED:
         return _suggest_restores(problem, cluster)
@@ -241,9 +256,7 @@ def _advise_running_cluster(problem: Problem, cluster: str) -> ProblemFacts:
             "To give up that backup instead, delete it from the directory backups in the repository. It may hold the "
             "only copy of an earlier database"
         )
-    return Problem(
-        problem.code, problem.text, hint, remedies=[Remedy("To make a new backup", Playbook("backup"))]
-    ).facts()
+    return Problem(problem.code, problem.text, hint, remedies=[Remedy("To make a new backup", Playbook("backup"))])
 
 
 def require_latest(repository: storage.Repository) -> str:
@@ -267,16 +280,11 @@ def describe_latest(survey: Survey) -> Latest:
     return Latest(latest, doubt, max(times, default=""))
 
 
-def check_protection(params: Params) -> Result:
-    """Compare the repository with the log of a node, for playbook status. A failure is returned.
-
-    ``at_risk_s``: the age of the oldest record that a restore would not get; None if it would not get this log at all.
-    ``backup_age_s``: of the newest backup of this log; None if there is none.
-    ``lacks_log``: the node has no data, so that age is of the latest log. ``is_on_host``: the repository is local.
-    """
-    db, deadline = Path(params["data"][0]), time.monotonic() + CHECK_S
-    found: Result = {"problem": None, "at_risk_s": None, "backup_age_s": None, "is_empty": emptiness.is_empty(db)}
-    found["lacks_log"] = not (db / data_files.WRITER).exists()
+@read_only
+def check_protection(access: Access, data: str) -> Protection:
+    """Compare the repository with the log of a node, for playbook status. A failure is returned."""
+    db, deadline = Path(data), time.monotonic() + CHECK_S
+    found = Protection(is_empty=emptiness.is_empty(db), lacks_log=not (db / data_files.WRITER).exists())
 
     def give_up_when_late() -> None:
         """Keep storage that hangs from holding up the report on the cluster."""
@@ -284,11 +292,11 @@ def check_protection(params: Params) -> Result:
             raise StorageError(f"the repository could not be listed within {CHECK_S:g} s", codes=[STORAGE])
 
     try:
-        own = None if found["lacks_log"] else OwnLog.read(db)
-        survey = Survey(open_repository(params, give_up_when_late), with_archived=False)
-        found["is_on_host"] = _is_on_host(survey.repository.rclone.settings, db)
+        own = None if found.lacks_log else OwnLog.read(db)
+        survey = Survey(open_repository(access, give_up_when_late), with_archived=False)
+        found = found._replace(is_on_host=_is_on_host(survey.repository.rclone.settings, db))
         if own is None:
-            return {"changed": False, "protection": found | _describe_without_log(survey)}
+            return _describe_without_log(survey, found)
         holdings = shipper.list_holdings(survey.repository, own, survey=survey)
         base = own.find_base(holdings.backups)
         defect = holdings.defect or (None if base else Defect.NO_BACKUP)
@@ -296,17 +304,17 @@ def check_protection(params: Params) -> Result:
             uploads = shipper.Shipper(db, holdings)
             defect, oldest = uploads.defect, uploads.find_oldest_at_risk()
             if uploads.is_restorable:
-                found["at_risk_s"] = time.time() - oldest if oldest else 0.0
-        if not (defect or found["is_empty"]) and (doubt := describe_latest(survey).doubt):
-            found["problem"] = _advise_running_cluster(doubt, params["cluster"])
+                found = found._replace(at_risk_s=time.time() - oldest if oldest else 0.0)
+        if not (defect or found.is_empty) and (doubt := describe_latest(survey).doubt):
+            found = found._replace(problem=_advise_running_cluster(doubt, access.cluster))
     except EventStoreError as error:
-        return {"changed": False, "protection": {**found, "problem": error.as_problem(STORAGE).facts()}}
+        return found._replace(problem=error.as_problem(STORAGE))
     if base and defect is not Defect.LOST_FILES:
-        found["backup_age_s"] = _measure_age(base)
-    if defect and not (found["is_empty"] and defect.needs_backup):
-        problem = defect.report(params["cluster"], is_empty=found["is_empty"], is_unmanaged=own.is_unmanaged)
-        found["problem"] = problem.facts()
-    return {"changed": False, "protection": found}
+        found = found._replace(backup_age_s=_measure_age(base))
+    if defect and not (found.is_empty and defect.needs_backup):
+        problem = defect.report(access.cluster, is_empty=found.is_empty, is_unmanaged=own.is_unmanaged)
+        found = found._replace(problem=problem)
+    return found
 
 
 def _is_on_host(place: settings.Settings, db: Path) -> bool:
@@ -315,13 +323,12 @@ def _is_on_host(place: settings.Settings, db: Path) -> bool:
     return path.startswith("/") and mounts.is_on_host(path, str(db))
 
 
-def _describe_without_log(survey: Survey) -> Result:
-    """Return the age of the backup that a restore of the latest log would take, and why it would be refused."""
+def _describe_without_log(survey: Survey, found: Protection) -> Protection:
+    """Add the age of the backup that a restore of the latest log would take, and why it would be refused."""
     latest = describe_latest(survey)
-    found: Result = {"backup_age_s": _measure_age(latest.log.manifest)} if latest.log else {}
     if doubt := latest.doubt:
-        found["problem"] = Problem(doubt.code, doubt.text, "", remedies=[stored_logs.LIST_BACKUPS]).facts()
-    return found
+        found = found._replace(problem=Problem(doubt.code, doubt.text, "", remedies=[stored_logs.LIST_BACKUPS]))
+    return found._replace(backup_age_s=_measure_age(latest.log.manifest)) if latest.log else found
 
 
 def _measure_age(manifest: Manifest) -> float:
@@ -329,12 +336,18 @@ def _measure_age(manifest: Manifest) -> float:
     return time.time() - ((read_time(manifest.backup.time) or 0) - UNIX_EPOCH) / SECOND
 
 
-def _describe_listed(manifest: Manifest) -> Result:
-    """Describe a backup of the repository with the keys that es_backup_info uses."""
+def _describe_listed(manifest: Manifest) -> StoredBackup:
     backup = manifest.backup
-    facts = {"name": backup.name, "database": backup.database, "position": backup.position, "size": manifest.size}
-    facts["version"] = backup.version
-    return {**facts, "history": backup.history, "is_empty": backup.is_empty, "epoch_id": manifest.epoch_id}
+    return StoredBackup(
+        name=backup.name,
+        database=backup.database,
+        position=backup.position,
+        size=manifest.size,
+        version=backup.version,
+        history=backup.history,
+        is_empty=backup.is_empty,
+        epoch_id=manifest.epoch_id,
+    )
 
 
 def _report_unreadable(unreadable: t.Iterable[storage.Unreadable], latest: StoredLog | None) -> Problem | None:
@@ -350,9 +363,10 @@ def _report_unreadable(unreadable: t.Iterable[storage.Unreadable], latest: Store
     return None
 
 
-def describe_stored(params: Params, name: str) -> Description:
+@read_only
+def describe_stored(access: Access, name: str) -> Description:
     """Return the blueprint and the preview of a backup or a log of the repository."""
-    _reader, description = describe_log(open_repository(params), name, params["target"])
+    _reader, description = describe_log(open_repository(access), name, access.target)
     return description
 
 
@@ -374,11 +388,12 @@ def describe_log(repository: storage.Repository, name: str, target: str) -> tupl
     return reader, {**description, "later": Branches(survey, reader.log).list_others(written or 0)}
 
 
-def find_stored_point(params: Params, until: str, backup: str = "") -> AroundPoint:
+@read_only
+def find_stored_point(access: Access, until: str, backup: str = "") -> AroundPoint:
     """Look for restore_until in the segments of the repository, or only in the log that ``backup`` names."""
     point = parse_point(until, where="restore_until")
     try:
-        repository = open_repository(params)
+        repository = open_repository(access)
     except _NoOriginal:
         return AroundPoint()
     return AroundPoint(_find_in_named_log(repository, backup, point)) if backup else look_around(repository, point)

@@ -8,7 +8,6 @@ import typing as t
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import all_definitions
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import PLAIN
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.streams import DefaultAcl
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.users import Wanted
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
@@ -35,7 +34,7 @@ def test_a_new_cluster_gets_its_password_first_and_nothing_in_a_dry_run(cluster:
     assert (len(dry["changes"]), len(dry["diff"]), cluster.sent) == (3, 2, [])
     apply(cluster, [NO_OPS], Scripted("a", "/a", ""))
     assert cluster.sent == ["POST /users/admin/command/reset-password", "DELETE /users/ops", "POST /a"]
-    assert apply(cluster, [NO_OPS]) == {"changed": False, "changes": [], "diff": [], "warnings": [PLAIN]}
+    assert apply(cluster, [NO_OPS]) == {"changed": False, "changes": [], "diff": [], "warnings": []}
 
 
 @pytest.mark.parametrize(
@@ -67,4 +66,4 @@ def test_definitions_alone_are_sent_with_the_given_password(cluster: Cluster) ->
 def test_an_acl_may_name_a_group_that_the_same_run_creates(cluster: Cluster) -> None:
     cluster.users[""] = t.cast("t.Any", [{"loginName": "admin"}])  # the answer to GET /users/
     acl = DefaultAcl({"system_streams": {"read": ["staff", "typo"]}})
-    assert "has typo," in apply(cluster, [Wanted("ops", "new", groups=["staff"])], acl, check=True)["warnings"][1]
+    assert "has typo," in apply(cluster, [Wanted("ops", "new", groups=["staff"])], acl, check=True)["warnings"][0]

@@ -243,7 +243,7 @@ def test_who_follows_a_cluster_has_found_its_seeds(state):
         words = cluster_of("Master", "Slave", seen)
         facts = judge(node(1, words), node(2, words), node(3, FROZEN, state))
         assert codes(facts) == {"no-answer"}
-        assert "check the load of host3" in says(facts, never=HARM)
+        assert "check the load and the data disk of host3" in says(facts, never=HARM)
 
 
 def test_a_node_that_others_see_alive_gossips():
@@ -258,6 +258,13 @@ def test_seeds_that_do_not_resolve_are_told_when_it_stays():
     views = [node(1, words), node(2, words), node(3, FROZEN, "Unknown")]
     says(judge(*views, sure=False), never=HARM)
     assert codes(judge(*views)) == {"gossip-not-ready"}
+
+
+def test_a_former_member_that_does_not_gossip_is_told_of_its_disk():
+    words = cluster_of("Master", "Slave", "Unknown dead")
+    hint = problem(judge(node(1, words), node(2, words), node(3, FROZEN, "Unknown")), "gossip-not-ready")["hint"]
+    assert "Check the data disk of host3. If that disk hangs, repair it or reboot the host" in hint
+    assert "ClusterDns" not in hint
 
 
 def test_a_frozen_master_is_to_be_killed_only_when_it_stays_and_no_node_follows_it():

@@ -15,9 +15,9 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization.pkcs12 import serialize_key_and_certificates
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed, pkcs12
-from tests.conftest import RunModule
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed, pkcs12, placement
 from tests.doubles.certificates import leaf
+from tests.doubles.placement import install as place
 
 
 def install(directory: Path, key: str) -> None:
@@ -71,12 +71,11 @@ def test_a_directory_of_the_operator_is_replaced_only_if_it_has_nothing_else(tmp
 
 @pytest.mark.parametrize("check", [False, True])
 @pytest.mark.parametrize("name", ["ca/ca.key", "ca/ca-key.pem", "ca/private/CA.KEY", "ca/ca.crt"])
-def test_the_key_of_a_ca_is_not_removed(tmp_path: Path, run_module: RunModule, name: str, check: bool) -> None:
+def test_the_key_of_a_ca_is_not_removed(tmp_path: Path, name: str, check: bool) -> None:
     pair, key = leaf("node1"), tmp_path / "certs" / name
     key.parent.mkdir(parents=True)
     key.write_bytes(pair.pem)
-    given = {"authorities": {}, "certificate": pair.certificate_pem.decode(), "key": "new"}
-    result = run_module("es_certificates", {"directory": str(tmp_path / "certs"), **given}, check=check)
+    result = place(tmp_path / "certs", {}, pair.certificate_pem.decode(), "new", check=check)
     assert f"holds a private key in {name}, which would be removed" in result["msg"]
     assert "remove only the key" in result["msg"]
     assert key.read_bytes() == pair.pem
@@ -119,14 +118,14 @@ def test_a_binary_key_is_recognized_under_any_name_and_a_binary_certificate_is_n
     installed.refuse_removal(str(tmp_path), {})
 
 
-def test_no_key_is_part_of_a_result(tmp_path: Path, run_module: RunModule) -> None:
+def test_no_key_is_part_of_a_result(tmp_path: Path) -> None:
     (tmp_path / "ca").mkdir()
     pair = leaf("node1")
     for name in ("ca/ca.pem", "node.crt"):
         (tmp_path / name).write_bytes(pair.pem)
-    result = run_module("es_certificates", {"state": "tried", "directory": str(tmp_path)})
+    result = placement.examine(placement.Place(str(tmp_path)))
     assert pair.key_pem().decode().splitlines()[2] not in str(result)
-    assert pair.certificate_pem.decode() in result["present"]["authorities"]["ca.pem"]
+    assert pair.certificate_pem.decode() in result.present.authorities["ca.pem"]
 
 
 def test_nothing_is_replaced_behind_a_refused_link(tmp_path: Path) -> None:

@@ -23,6 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import unmanaged
 from tests.doubles.shared_repository import Bucket, bucket
+from tests.doubles.steps import make_task
 from tests.unit.module_utils.recovery.jobs.test_continuous_stopped import keep_open
 
 if t.TYPE_CHECKING:
@@ -48,8 +49,8 @@ class Container:
     def make_action(self, **variables: object) -> t.Any:
         given = {"managed": False, "version": "24.10.14", "data_dir": str(self.db), "root": "/nowhere", **variables}
         host = {"ansible_connection": "local", **{f"eventstore_{name}": value for name, value in given.items()}}
-        action = mock.Mock(plan=es_plan(["localhost"], {"localhost": host}), host="localhost")
-        action.run_module = lambda arguments, **_how: attach.inspect(arguments["unmanaged"], registers=False)
+        action = make_task({"inventory_hostname": "localhost"}, check=True)
+        action.plan = es_plan(["localhost"], {"localhost": host})
         assert action.plan["problems"] == []
         return action
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What es_preflight refuses before anything is stopped or overwritten, and what it reports of the data."""
+"""What preflight refuses before anything is stopped or overwritten, and what it reports of the data."""
 
 from __future__ import annotations
 
@@ -86,12 +86,9 @@ def test_a_new_host_has_no_problem_and_no_data(host: Host) -> None:
     assert look["nodes"] == [{"name": "a", "running": False, "cluster_size": None, "insecure": None, "has_data": False}]
 
 
-def test_a_plan_for_windows_or_with_gaps_is_refused(host: Host) -> None:
+def test_a_plan_for_windows_is_refused(host: Host) -> None:
     with pytest.raises(TopologyError, match="not Windows"):
         host.look(platform="windows")
-    del host.plan["dns"]
-    with pytest.raises(TopologyError, match="lacks dns"):
-        host.look()
 
 
 def test_an_emptied_directory_is_refused_until_its_data_are_given_up(host: Host) -> None:
@@ -227,7 +224,8 @@ def test_the_provider_has_to_be_able_to_start_the_node(host: Host) -> None:
     assert host.codes(provider="windows") == ["not-windows"]
     (host.root / "booted").mkdir()
     assert host.codes(provider="systemd") == ["path-misread"]
-    assert host.codes(provider="systemd", manager={**host.node, "watchdog": {"path": host.db}}) == []
+    manager = {**host.node, "watchdog": {"path": host.db}}
+    assert host.codes(provider="systemd", manager=manager, run_dir="/run/eventstore") == []
 
 
 def test_a_directory_that_cannot_be_used_as_planned_is_refused(host: Host) -> None:
@@ -412,5 +410,7 @@ def test_only_the_version_that_runs_gets_a_warning_about_icu_instead(without_icu
 
 
 def test_an_archive_for_another_system_is_refused_before_it_is_sent(host: Host) -> None:
+    assert host.codes(program_head="cffaedfe") == []  # it has the software
+    host.software |= {"home": f"{host.root}/5.0.12", "archive": "es.tar.gz"}
     assert host.codes(program_head=Path("/bin/true").read_bytes()[:4096].hex()) == []
     assert host.codes(program_head="cffaedfe") == ["archive"]

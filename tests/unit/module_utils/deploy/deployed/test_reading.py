@@ -6,12 +6,11 @@ from __future__ import annotations
 import json
 import typing as t
 from pathlib import Path
-from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action.internal.es_servers import ActionModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import read_home_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import peers, preflight
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed import changes, reading
@@ -25,8 +24,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.provide
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import planned
-from ansible_collections.eventstore.cluster.plugins.modules.internal import es_servers
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import servers
 from tests.doubles.database import Database
+from tests.doubles.steps import make_task
 
 
 @pytest.fixture(autouse=True)
@@ -156,17 +156,17 @@ def test_a_plain_process_is_found_by_its_file(tmp_path, monkeypatch):
     assert (node["running"], node["service"], node["is_ours"]) == (True, "", True)
 
 
+def inspect_for_status(machine, version):
+    made = {"hosts": {"es1": machine}, "provider": "process", "version": version, "cluster_name": "orders"}
+    return servers.inspect_nodes(make_task({"preflight_plan": {**made, "cluster": {"endpoints": []}}}))
+
+
 @pytest.mark.parametrize(("version", "port"), [("3.4.0", "ext_http_port"), ("26.1.0", "node_port")])
 @pytest.mark.parametrize("number", [2113, 2213])
 def test_status_names_a_node_whose_planned_address_is_pending(tmp_path, version, port, number):
     deploy(plan_machine(tmp_path, version=version))
     machine = plan_machine(tmp_path, version=version, **{port: number})
-    action = ActionModule(MagicMock(args={"nodes": machine["nodes"]}), *(MagicMock() for _number in range(5)))
-    action.variables = {"inventory_hostname": "es1"}
-    action.plan = {"hosts": {"es1": machine}, "provider": "process", "version": version, "cluster_name": "orders"}
-    action.plan["cluster"] = {"endpoints": []}
-    action.run_module, action.run_step, action._inspect = es_servers.run, MagicMock(), lambda look: look()
-    texts = [problem["text"].partition(", which")[0] for problem in action.run_on_posix()["problems"]]
+    texts = [problem["text"].partition(", which")[0] for problem in inspect_for_status(machine, version)["problems"]]
     assert texts == ["database is deployed at 10.0.0.1:2113, and the inventory has 10.0.0.1:2213"] * (number == 2213)
 
 
@@ -195,8 +195,7 @@ def test_status_sees_a_hold_while_the_configuration_gets_another_directory(tmp_p
     before, moving = plan_machine(tmp_path), plan_machine(tmp_path, config_dir=str(tmp_path / "new"))
     deploy(before)
     holds.acquire(before["nodes"][0]["config"], "restore", "ann")
-    shared = {key: moving[key] for key in ("manager", "run_dir", "provider", "software", "service_name")}
-    (node,) = es_servers.run({"nodes": [{**moving["nodes"][0], **shared}]})["nodes"]
+    (node,) = inspect_for_status(moving, read_home_version(moving["software"]))["nodes"]
     assert node["hold"]["operation"] == "restore"
 
 

@@ -12,7 +12,6 @@ from ansible.inventory.helpers import get_group_vars
 from ansible.inventory.manager import InventoryManager
 from ansible.parsing.dataloader import DataLoader
 
-from ansible_collections.eventstore.cluster.plugins.filter.es_adopt import es_adopt
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import RunningServer
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.adopt import (
     adopt,
@@ -20,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.ado
     find_unplaced_hosts,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy.adopted_inventory import format_inventory
 
 Values = dict[str, t.Any]
 HOSTS = {f"es{number}": {"eventstore_int_ip": f"192.168.1.1{number}"} for number in (1, 2, 3)}
@@ -188,14 +188,16 @@ def unsafe(value: t.Any) -> t.Any:
     return Unsafe(value) if isinstance(value, str) else value
 
 
+def write(found: t.Any, hostvars: t.Any, group_name: str = "eventstore") -> str:
+    surveys: t.Any = {host: {"servers": servers, "volume": None} for host, servers in found.items()}
+    return format_inventory(surveys, hostvars, group_name=group_name)
+
+
 def test_the_inventory_is_written_from_what_ansible_makes_of_a_result() -> None:
     variables = {host: {**BASE, **own, "eventstore_cluster_dns": "orders.example.net"} for host, own in HOSTS.items()}
     found = running(variables)
-    hostvars = {
-        host: {"adopt_found": {"servers": unsafe(servers)}, "ansible_host": Unsafe(f"{host}.example.net")}
-        for host, servers in found.items()
-    }
-    written = described(yaml.safe_load(es_adopt(list(found), hostvars)))
+    hostvars = {host: {"ansible_host": Unsafe(f"{host}.example.net")} for host in found}
+    written = described(yaml.safe_load(write({host: unsafe(servers) for host, servers in found.items()}, hostvars)))
     assert written["es2"]["ansible_host"] == "es2.example.net"
     assert written["es2"]["eventstore_cluster_dns"] == "orders.example.net"
 
@@ -203,15 +205,15 @@ def test_the_inventory_is_written_from_what_ansible_makes_of_a_result() -> None:
 def test_a_password_of_the_connection_is_named_once_and_not_written() -> None:
     found = running({host: {**BASE, **own} for host, own in HOSTS.items()})
     secret = {"ansible_become_password": "hunter2"}
-    text = es_adopt(list(found), {host: {"adopt_found": {"servers": found[host]}, **secret} for host in found})
+    text = write(found, dict.fromkeys(found, secret))
     assert text.count("ansible_become_password") == 1
     assert "hunter2" not in text
 
 
 def test_a_cluster_with_a_group_of_its_own_shares_no_variable_with_another(tmp_path: Path) -> None:
     found = running({host: {**BASE, **own} for host, own in HOSTS.items()})
-    hostvars = {host: {"adopt_found": {"servers": servers}, "ansible_user": "old"} for host, servers in found.items()}
-    (tmp_path / "old.yml").write_text(es_adopt(list(found), hostvars, group_name=Unsafe("old")))
+    hostvars = {host: {"ansible_user": "old"} for host in found}
+    (tmp_path / "old.yml").write_text(write(found, hostvars, group_name=Unsafe("old")))
     (tmp_path / "new.yml").write_text("eventstore: {children: {new: {hosts: {new1: {ansible_port: 22}}}}}")
     inventory = InventoryManager(DataLoader(), [str(tmp_path / name) for name in ("old.yml", "new.yml")])
     assert inventory.get_groups_dict()["old"] == list(HOSTS)
@@ -228,8 +230,8 @@ def test_any_group_loads_and_a_host_without_servers_stays_out(tmp_path: Path, na
     other = {} if children else {"eventstore": {"vars": {"eventstore_version": "26.0.3"}}}
     given.write_text(yaml.safe_dump({name: {"hosts": dict.fromkeys(found), "children": children}, **other}))
     groups = InventoryManager(DataLoader(), [str(given)]).get_groups_dict()
-    hostvars = {host: {"adopt_found": {"servers": servers}, "groups": groups} for host, servers in found.items()}
-    adopted.write_text(es_adopt(list(found), hostvars, group_name=name))
+    hostvars = {host: {"groups": groups} for host in found}
+    adopted.write_text(write(found, hostvars, group_name=name))
     for sources in ([given, adopted], [adopted]):
         inventory = InventoryManager(DataLoader(), parse=False)
         assert all(inventory.parse_source(str(source)) for source in sources)

@@ -8,9 +8,9 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.filter.es_plan_for import es_plan_for
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import continuous_backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps.planning import fit_to_playbook
 
 SHARED = {
     "eventstore_version": "24.10.14",
@@ -24,7 +24,7 @@ SHARED = {
 def list_problems(shared: t.Mapping[str, t.Any], playbook: str = "site", **last: t.Any) -> list[str]:
     hosts = {f"n{n}": {**SHARED, **shared, "eventstore_int_ip": f"192.168.1.1{n}"} for n in range(3)}
     hosts["n2"] |= last
-    return [problem["text"] for problem in es_plan_for(plan(hosts), playbook, list(hosts))["problems"]]
+    return [problem["text"] for problem in fit_to_playbook(plan(hosts), playbook, list(hosts))["problems"]]
 
 
 @pytest.mark.parametrize("interval", ["1s", "10s", "600s", "10m", "", 10, "10", "10 s", "1min", False])

@@ -8,11 +8,12 @@ from dataclasses import replace
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.filter.es_steps import es_steps
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import conversion, scaling
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.conversion import Node
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import scale_choice
 
 HOSTS = ("es1", "es2", "es3")
 USAGES = ("digitalSignature", "keyEncipherment", "serverAuth", "clientAuth")
@@ -284,12 +285,11 @@ def test_release_hold_does_not_free_a_node_that_scale_has_stopped():
 
 def test_no_conversion_begins_during_another_operation():
     nodes = [seen_node(1, hold=holds.Hold("restore", "me", "now")._asdict()), seen_node(None), seen_node(None)]
-    hostvars = {
-        host: {"preflight_look": {"nodes": [node], "problems": []}, "scaling_seen": {"log": log(100)}}
-        for host, node in zip(HOSTS, nodes)
-    }
-    told = es_steps(gossip(""), THREE, HOSTS, hostvars, stop_cluster="cluster1")
-    assert [problem["code"] for problem in told["problems"]] == ["held"]
+    looks = {host: {"nodes": [node], "problems": []} for host, node in zip(HOSTS, nodes)}
+    logs = {host: log(100) for host in HOSTS}
+    with pytest.raises(TaskFailure) as raised:
+        scale_choice.choose(gossip(""), THREE, looks, logs, scale_choice.Typed(stop_cluster="cluster1"))
+    assert raised.value.result["codes"] == ["held"]
 
 
 def test_a_corrupt_log_is_compared_up_to_its_checkpoint_and_not_only_as_far_as_it_can_be_read() -> None:
@@ -541,12 +541,12 @@ def test_each_step_is_checked_against_the_nodes_that_take_part(
 ) -> None:
     steps = conversion.find_way(made, gossip("es2"), nodes).steps
     told = conversion.describe_next_step(made, nodes, steps)
-    assert (told["action"], told["awaits_leader"]) == (action, awaits_leader)
-    assert (told["host"], told["others"], told["left"]) == (steps[0].host, list(steps[0].others), [])
-    assert [endpoint["host"] for endpoint in told["plan"]["cluster"]["endpoints"]] == asked.split()
-    assert (told["plan"]["cluster"]["cluster_size"], told["after"]["cluster_size"]) == sizes
-    assert (told["history"] == "original") == (action == "join")
-    assert told["way"][len(steps) :] == (["start es3, which copies all data"] if made is THREE else [])
+    assert (told.action, told.awaits_leader) == (action, awaits_leader)
+    assert (told.host, told.others, told.left) == (steps[0].host, steps[0].others, ())
+    assert [endpoint["host"] for endpoint in told.before.endpoints] == asked.split()
+    assert (told.before.size, told.after.size) == sizes
+    assert (told.history == "original") == (action == "join")
+    assert told.way[len(steps) :] == (["start es3, which copies all data"] if made is THREE else [])
 
 
 def test_the_node_that_stays_need_not_be_the_first() -> None:

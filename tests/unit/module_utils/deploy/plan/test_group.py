@@ -49,6 +49,7 @@ def machines(*names: str, groups: dict[str, tuple[str, ...]], **cluster: str) ->
     """Variables of machines with an address each; ``cluster``: the name of each machine's cluster, where it is set."""
     return {
         name: {
+            "eventstore_version": "3.4.0",
             "eventstore_int_ip": f"10.9.{number}.5",
             "group_names": sorted(group for group, hosts in groups.items() if name in hosts),
             **({"eventstore_cluster_name": cluster[name]} if name in cluster else {}),

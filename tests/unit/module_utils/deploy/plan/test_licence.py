@@ -7,8 +7,8 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import licence
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
-from tests.unit.module_utils.deploy.upgrade.test_upgrade_report import es_upgrade_plan, gossip, text
-from tests.unknown_version import NEXT
+from tests.support.unknown_version import NEXT
+from tests.unit.module_utils.deploy.upgrade.test_upgrade_report import gossip, plan_with_support, text
 
 KEY = {"eventstore_database_options": {"Licensing": {"LicenseKey": "the-key"}}}
 LAST = "26.0 (long-term) and 26.1 are the last series that run as a cluster without a licence"
@@ -66,9 +66,9 @@ def test_the_plan_of_an_upgrade_names_the_licence_and_the_last_series_without():
 
 
 def test_a_single_node_is_upgraded_without_a_word_of_licences():
-    found = es_upgrade_plan(gossip("26.1.2", quorum_size=1, cluster_size=1), planned("26.1.2", 1), "26.2.2")
-    assert found["hops"][0]["before"] == []
-    assert "licence" not in " ".join(found["lines"])
+    found = plan_with_support(gossip("26.1.2", quorum_size=1, cluster_size=1), planned("26.1.2", 1), "26.2.2")
+    assert found.hops[0]["before"] == []
+    assert "licence" not in " ".join(found.lines)
 
 
 def test_users_without_tls_are_refused():

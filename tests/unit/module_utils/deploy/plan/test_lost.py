@@ -4,25 +4,55 @@
 from __future__ import annotations
 
 import typing as t
+from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.filter.es_lost import es_lost
-from ansible_collections.eventstore.cluster.plugins.filter.es_plan_for import es_plan_for
-from ansible_collections.eventstore.cluster.plugins.filter.es_without_lost import es_without_lost
+from ansible_collections.eventstore.cluster.plugins.filter.es_hosts import es_hosts
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.hosts import parse_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.summary import format_play_outcome
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import handed_plan
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import lost_hosts
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps.planning import fit_to_playbook
+from tests.doubles.steps import make_task
 
 SILENT, BARE, DEPLOYED = {"silent": "No route to host"}, {"has_node": False}, {"has_node": True}
-PLAN = plan({f"es{number}": {"eventstore_int_ip": f"192.168.1.1{number}"} for number in (1, 2, 3)})
+PLAN = plan(
+    {
+        f"es{number}": {"eventstore_version": "3.4.0", "eventstore_int_ip": f"192.168.1.1{number}"}
+        for number in (1, 2, 3)
+    }
+)
 SHRINKING = plan(
-    {f"es{n}": {"eventstore_int_ip": f"192.168.1.1{n}", "eventstore_leaving": n > 3} for n in (1, 2, 3, 4, 5)}
+    {
+        f"es{n}": {"eventstore_version": "3.4.0", "eventstore_int_ip": f"192.168.1.1{n}", "eventstore_leaving": n > 3}
+        for n in (1, 2, 3, 4, 5)
+    }
 )
 
 
 def decide(playbook, lost, *, members=(), typed=(), made=PLAN, limit=(), **probes):
-    hostvars = {host: {"lost": lost, **dict(typed), "check_probe": probes.get(host)} for host in made["hosts"]}
-    return es_lost(made, hostvars, playbook, members, limit or [*made["hosts"], "localhost"])
+    """Return the plan after the step, or with the problem that it has refused. ``may_pass``: it has waited."""
+    known = {"hostvars": {host: dict(typed) for host in made["hosts"]}, "preflight_plan": made}
+    task = make_task({**known, "ansible_play_hosts_all": limit or [*made["hosts"], "localhost"]})
+    for host in made["hosts"]:
+        notes.keep(lost_hosts.PROBES.of(host), lost_hosts.Probe(**probes.get(host) or {}))
+    settled = []
+
+    def wait(_observe, is_settled, **_how):
+        settled.append(is_settled(members))
+        return mock.Mock(last=members)
+
+    handed_plan.hand_over(made)
+    with mock.patch.object(lost_hosts, "wait_until", wait), mock.patch.object(TaskFailure, "of", wraps=TaskFailure.of):
+        try:
+            lost_hosts.leave_out(task, playbook=playbook, declared=parse_hosts(lost))
+        except TaskFailure:
+            return {**made, "problems": TaskFailure.of.call_args.args[0], "may_pass": not all(settled)}
+    return handed_plan.take()
 
 
 @pytest.mark.parametrize("lost", ["es3", " es3, es3,", ["es3"]])
@@ -30,12 +60,12 @@ def decide(playbook, lost, *, members=(), typed=(), made=PLAN, limit=(), **probe
 def test_a_lost_machine_is_left_out_and_still_counts(lost, probe):
     made = decide("start", lost, es3=probe)
     assert made == {**PLAN, "lost": ["es3"]}
-    assert es_without_lost("eventstore", {"other": {}, "es1": {"preflight_plan": made}}) == ["eventstore", "!es3"]
+    assert es_hosts("eventstore", {"other": {}, "es1": {"preflight_plan": made}}) == ["eventstore", "!es3"]
 
 
 def test_without_a_plan_or_a_lost_machine_a_play_has_its_hosts():
-    assert es_without_lost("eventstore", {}) == ["eventstore"]
-    assert es_without_lost(["es2", "eventstore"], {"es1": {"preflight_plan": PLAN}}) == ["es2", "eventstore"]
+    assert es_hosts("eventstore", {}) == ["eventstore"]
+    assert es_hosts("eventstore", {"es1": {"preflight_plan": PLAN}}) == ["eventstore"]
 
 
 @pytest.mark.parametrize(
@@ -120,7 +150,12 @@ def plan_sites(*voters):
     roles = {f"es{number}": "voting" if number in voters else "read_only" for number in range(1, 7)}
     return plan(
         {
-            host: {**given, "eventstore_int_ip": f"10.0.0.{host[2]}", "eventstore_role": role}
+            host: {
+                "eventstore_version": "3.4.0",
+                **given,
+                "eventstore_int_ip": f"10.0.0.{host[2]}",
+                "eventstore_role": role,
+            }
             for host, role in roles.items()
         }
     )
@@ -155,16 +190,21 @@ def test_roles_that_are_exchanged_only_halfway_are_named():
 
 
 def test_a_lost_machine_without_an_address_keeps_its_problem():
-    made = plan({"es1": {}, "es4": {"eventstore_int_ip": "10.0.0.4"}})
-    assert es_plan_for(made, "promote", [], ["es1"])["problems"] == made["problems"] != []
+    made = plan(
+        {
+            "es1": {"eventstore_version": "3.4.0"},
+            "es4": {"eventstore_version": "3.4.0", "eventstore_int_ip": "10.0.0.4"},
+        }
+    )
+    assert fit_to_playbook(made, "promote", [], ["es1"])["problems"] == made["problems"] != []
 
 
 def test_a_cluster_of_one_is_planned_although_the_lost_nodes_could_not_be_its_replicas():
     made, lost = plan_sites(4), ["es1", "es2", "es3", "es5", "es6"]
-    assert es_plan_for(made, "promote", [], lost)["problems"] == []
-    assert es_plan_for(made, "promote", [], lost[:3])["problems"]
+    assert fit_to_playbook(made, "promote", [], lost)["problems"] == []
+    assert fit_to_playbook(made, "promote", [], lost[:3])["problems"]
     assert all("eventstore_leaving: true" in each["hint"] for each in made["problems"])
-    assert es_plan_for(made, "start", [], lost)["problems"]
+    assert fit_to_playbook(made, "start", [], lost)["problems"]
 
 
 @pytest.mark.parametrize("answers", [False, True])
@@ -176,7 +216,12 @@ def test_a_host_that_has_just_died_is_waited_for_and_stays_in_the_advised_comman
     assert made["may_pass"] != answers
 
 
-FIVE = plan({f"es{number}": {"eventstore_int_ip": f"192.168.1.1{number}"} for number in (1, 2, 3, 4, 5)})
+FIVE = plan(
+    {
+        f"es{number}": {"eventstore_version": "3.4.0", "eventstore_int_ip": f"192.168.1.1{number}"}
+        for number in (1, 2, 3, 4, 5)
+    }
+)
 
 
 def seen_at(host: str, number: int, *, is_alive: bool = True) -> dict[str, object]:

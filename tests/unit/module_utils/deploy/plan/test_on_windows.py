@@ -19,7 +19,7 @@ GOSSIP = {"master": {"name": "n1/database", "host": "n1"}, "has_quorum": True, "
 
 
 def node(host: str, data: str = f"{HOME}\\data", **more: t.Any) -> Values:
-    """A node as es_servers finds it."""
+    """A node as servers.inspect finds it."""
     seeds = [f"{ip}:2112" for other, ip in IPS.items() if other != host]
     options = {"Db": data or "c:\\gone", "Log": f"{HOME}\\logs", "IntIp": IPS[host], "ExtIp": IPS[host]}
     return {
@@ -46,7 +46,7 @@ def plan_take_over(first: Values | None, look: Values | None = None, **typed: st
 def test_the_inventory_has_places_of_its_own_and_keeps_data_and_account() -> None:
     adopted, unknown = adopt(t.cast("t.Any", {host: [node(host)] for host in IPS}), "orders")
     assert {name.removeprefix("eventstore_"): value for name, value in adopted["eventstore"]["vars"].items()} == {
-        **{"version": "5.0.11", "cluster_name": "orders", "cluster_mode": "nodes", "discovery": "seeds"},
+        **{"version": "5.0.11", "cluster_name": "orders", "cluster_mode": "nodes"},
         **{"root": "c:\\es-orders-software", "config_dir": "c:\\es-orders-config", "user": "LocalSystem"},
         **{"data_dir": f"{HOME}\\data", "log_dir": f"{HOME}\\logs"},
     }

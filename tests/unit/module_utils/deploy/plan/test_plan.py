@@ -11,13 +11,15 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from ansible_collections.eventstore.cluster.plugins.filter.es_services import FilterModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import TopologyError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, values, writing
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import variables as table
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.services import build_config_entries
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.services import (
+    build_config_entries,
+    build_service_entries,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import (
     NODE_VARIABLES,
     PREFIX,
@@ -27,7 +29,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.var
 
 def three(group=None, **hosts):
     return {
-        f"node{n}": {"eventstore_int_ip": f"192.168.1.1{n}", **(group or {}), **hosts.get(f"node{n}", {})}
+        f"node{n}": {
+            "eventstore_version": "3.4.0",
+            "eventstore_cluster_dns": "cluster1.eventstore.local",
+            "eventstore_int_ip": f"192.168.1.1{n}",
+            **(group or {}),
+            **hosts.get(f"node{n}", {}),
+        }
         for n in (1, 2, 3)
     }
 
@@ -156,10 +164,12 @@ def test_two_interfaces():
 
 
 @pytest.mark.parametrize(("version", "option"), [("3.4.0", "IntIp"), ("24.10.4", "ReplicationIp")])
-def test_a_machine_has_its_effective_addresses_as_in_release_1(version, option):
+def test_a_machine_has_its_effective_addresses(version, option):
     given = {"eventstore_version": version, "eventstore_ext_ip": "10.0.0.1", "eventstore_tls": "insecure"}
     options = {"eventstore_database_options": {option: "10.1.0.1"}, "eventstore_discovery": "seeds"}
-    node1 = plan({"node1": {"eventstore_int_ip": "192.168.1.11", **given, **options}})["hosts"]["node1"]
+    node1 = plan({"node1": {"eventstore_version": "3.4.0", "eventstore_int_ip": "192.168.1.11", **given, **options}})[
+        "hosts"
+    ]["node1"]
     assert (node1["int_ip"], node1["ext_ip"]) == ("10.1.0.1", "10.0.0.1")
 
 
@@ -312,23 +322,6 @@ def test_a_node_on_all_addresses_is_asked_at_its_advertised_one():
     assert made["hosts"]["node2"]["nodes"][0]["listen"][:2] == ["0.0.0.0:1112", "0.0.0.0:2112"]
 
 
-@pytest.mark.parametrize(
-    ("parent", "others", "warns"),
-    [
-        ("dev/shm", {}, True),
-        ("tmp", {}, True),
-        ("var/run", {}, False),
-        ("tmpfiles", {}, False),
-        ("tmp", {"eventstore_service_provider": "process"}, False),
-        ("tmp", {"eventstore_cluster_mode": "nodes"}, False),
-    ],
-)
-def test_a_managers_run_directory_that_a_reboot_removes_gets_a_warning(parent, others, warns):
-    variables = {"eventstore_run_dir": f"/{parent}/eventstore", **others}
-    notes = planned(three(**dict.fromkeys(("node1", "node2", "node3"), variables)))["hosts"]["node1"]["notes"]
-    assert any("cannot start the manager after a reboot" in note for note in notes) == warns
-
-
 def test_clients_that_would_not_get_through_are_a_note_and_no_problem():
     """Over TCP they do, and the cluster itself does not use that address."""
     made = planned(three(node1={"eventstore_database_options": {"ExtIpAdvertiseAs": "203.0.113.1"}}))
@@ -431,6 +424,7 @@ def inventories(draw):
     ports = draw(st.lists(st.integers(1, 65535), min_size=14, max_size=14, unique=True))
     group = {
         "eventstore_cluster_mode": draw(st.sampled_from(["managers", "nodes"])),
+        "eventstore_cluster_dns": "cluster1.eventstore.local",
         "eventstore_discovery": draw(st.sampled_from(["dns", "seeds"])),
         "eventstore_version": draw(st.sampled_from(["3.4.0", "4.1.4", "5.0.11"])),
         "eventstore_manager_int_http_port": ports[12],
@@ -584,7 +578,7 @@ def test_a_timeout_and_a_rate_may_have_units():
     assert [problem["code"] for problem in made["problems"]] == ["wrong-value"] * 2
 
 
-HOSTS = {f"node{n}": {"eventstore_int_ip": f"192.168.1.1{n}"} for n in (1, 2, 3)}
+HOSTS = {f"node{n}": {"eventstore_version": "3.4.0", "eventstore_int_ip": f"192.168.1.1{n}"} for n in (1, 2, 3)}
 
 
 def paths(host, **how):
@@ -624,18 +618,19 @@ def test_a_machine_without_manager_and_one_of_windows():
 # ----------------------------------------------------------------------------------------------------------------------
 # The services of a machine are read from its plan, whatever they are.
 
-es_services = FilterModule().filters()["es_services"]
-
 TWO_NODES = {"eventstore_nodes": [{"name": "a"}, {"name": "b", "int_tcp_port": 1114, "ext_tcp_port": 1115}]}
 
 
 def machine(**variables):
-    hosts = {f"node{n}": {"eventstore_int_ip": f"192.168.1.1{n}", **variables} for n in (1, 2, 3)}
+    hosts = {
+        f"node{n}": {"eventstore_version": "3.4.0", "eventstore_int_ip": f"192.168.1.1{n}", **variables}
+        for n in (1, 2, 3)
+    }
     return plan(hosts)["hosts"]["node1"]
 
 
 def test_a_manager_is_the_one_service_of_its_machine_and_has_the_files_of_its_nodes():
-    (found,) = es_services(machine(**TWO_NODES))
+    (found,) = build_service_entries(machine(**TWO_NODES))
     assert (found["kind"], found["name"]) == ("manager", "es-cluster1")
     assert found["executable"] == "/opt/eventstore/es-manager.pyz"
     assert "--node-executable" in found["arguments"]
@@ -645,7 +640,7 @@ def test_a_manager_is_the_one_service_of_its_machine_and_has_the_files_of_its_no
 
 
 def test_without_a_manager_each_database_node_is_a_service_with_its_own_file():
-    found = es_services(machine(eventstore_cluster_mode="nodes", **TWO_NODES))
+    found = build_service_entries(machine(eventstore_cluster_mode="nodes", **TWO_NODES))
     assert [service["name"] for service in found] == ["es-cluster1-a", "es-cluster1-b"]
     assert {service["kind"] for service in found} == {"database"}
     assert {service["executable"] for service in found} == {"/opt/eventstore/3.4.0/eventstored"}
@@ -655,6 +650,6 @@ def test_without_a_manager_each_database_node_is_a_service_with_its_own_file():
 
 
 def test_a_windows_manager_is_the_vendors_and_has_no_arguments():
-    (found,) = es_services(machine(ansible_connection="winrm"))
+    (found,) = build_service_entries(machine(ansible_connection="winrm"))
     assert found["executable"].endswith("\\EventStore.WindowsManager.exe")
     assert found["arguments"] == []

@@ -141,7 +141,11 @@ def test_up_to_23_10_gossip_has_the_address_for_clients(version, key):
 @pytest.mark.parametrize(("version", "more"), [("20.10.6", "192.168.1.11"), ("21.10.11", "cluster1.eventstore.local")])
 def test_nodes_found_by_dns_are_asked_by_address(version, more):
     """20.10 wants the address in the certificate then, later ones take the name of the cluster too."""
-    made = planned(version, node1={"eventstore_advertise_host": "node1.example.org"})
+    made = planned(
+        version,
+        group={"eventstore_cluster_dns": "cluster1.eventstore.local"},
+        node1={"eventstore_advertise_host": "node1.example.org"},
+    )
     assert made["dns"]["addresses"] == ["192.168.1.11", "192.168.1.12", "192.168.1.13"]
     assert made["dns"]["port"] == options(made)["ClusterGossipPort"] == 2113
     assert made["hosts"]["node1"]["certificates"]["names"] == ["node1.example.org", more]

@@ -11,13 +11,18 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.pla
 CHECKSUM = "sha256:" + "0" * 64
 
 
+def with_version(given):
+    return {host: {"eventstore_version": "3.4.0", **own} for host, own in given.items()}
+
+
 def machines(group=None, *, count=3, **hosts):
     """Machines 192.168.1.11 and up, with variables of the group and of single hosts over it."""
     made = {}
     for number in range(1, count + 1):
-        own = {"eventstore_int_ip": f"192.168.1.{10 + number}", **(group or {}), **hosts.get(f"node{number}", {})}
+        own = {"eventstore_int_ip": f"192.168.1.{10 + number}", "eventstore_cluster_dns": "cluster1.eventstore.local"}
+        own |= {**(group or {}), **hosts.get(f"node{number}", {})}
         made[f"node{number}"] = {name: value for name, value in own.items() if value != "unset"}
-    return made
+    return with_version(made)
 
 
 def database(**options):
@@ -196,7 +201,7 @@ SOUND = [
 
 @pytest.mark.parametrize("given", SOUND)
 def test_says_nothing_of_a_sound_plan(given):
-    made = plan(given)
+    made = plan(with_version(given))
     assert made["problems"] == []
     assert list(made["hosts"]) == list(given)
 
@@ -1197,7 +1202,7 @@ WRONG = [
 
 @pytest.mark.parametrize(("given", "codes", "named", "hint"), WRONG)
 def test_says_what_is_wrong(given, codes, named, hint):
-    problems = plan(given)["problems"]
+    problems = plan(with_version(given))["problems"]
     assert [problem["code"] for problem in problems] == codes
     for fragment in named:
         assert fragment in f"{problems[0]['where']}: {problems[0]['text']}"
@@ -1246,7 +1251,3 @@ def test_a_loopback_address_is_refused_on_any_host(host):
 def test_each_item_of_a_list_is_checked():
     problems = plan(machines({"eventstore_nodes": [{"name": "a"}, "b", {"name": "c"}]}))["problems"]
     assert "has an item that is not" in problems[0]["text"]
-
-
-def test_the_version_is_said_if_any_host_says_it():
-    assert plan(machines(node2={"eventstore_version": "3.4.0"}))["version_said"]

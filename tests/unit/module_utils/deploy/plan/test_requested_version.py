@@ -10,9 +10,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.requested_version import (
     check_new_deployment,
-    check_version_is_set,
 )
-from tests.unknown_version import NEXT
+from tests.support.unknown_version import NEXT
 
 # Each of these is wrong, or for another version, where no version can be read.
 SILENT = {"members": [{"es_version": ""}]}
@@ -63,7 +62,7 @@ def test_what_is_understood(given, release):
         ("latest", "'latest'"),
         ("25.2.0", "there is no series 25.2. Write all three numbers, such as eventstore_version: 25.1."),
         ("19.10.0", "of which nothing is known"),
-        (None, "eventstore_version is not set, and eventstore_tls is for 20.6 and later. Write it, such as"),
+        (None, "eventstore_version is not set. Write it, such as"),
     ],
 )
 def test_what_is_asked_for_in_one_line(given, said):
@@ -77,29 +76,15 @@ def test_yaml_is_not_blamed_for_a_series_that_there_is_not():
     assert line.endswith("such as eventstore_version: 25.1.4.")
 
 
-def test_without_a_version_the_plan_is_that_of_clusters_that_were_deployed_so():
-    made = planned(None)
-    assert (made["version"], made["version_said"], made["problems"]) == ("3.4.0", False, [])
-    assert "not set, so 3.4.0 is assumed" in versions.note_assumed_version("3.4.0", said=False)
-    refused = versions.check_new_deployment(made, SILENT, {"es1": {"last_versions": {}}})
-    assert (refused.code, refused.hint) == ("no-version", "Write it, such as eventstore_version: 26.0.4")
+def test_no_version_is_guessed():
+    made = planned(
+        None, eventstore_archive="EventStore-v3.4.0.tar.gz", eventstore_archive_checksum=f"sha256:{'0' * 64}"
+    )
+    assert ({problem["code"] for problem in made["problems"]}, made["hosts"]) == ({"no-version"}, {})
 
 
-@pytest.mark.parametrize(
-    ("archive", "is_deployed"),
-    [
-        ("files/EventStore-OSS-Ubuntu-v3.4.0.tar.gz", True),
-        ("1.0.0/es.zip", True),
-        ("kurrentdb_26.1.2_amd64.deb", False),
-    ],
-)
-def test_the_default_version_is_deployed_from_an_archive_that_names_no_other(archive, is_deployed):
-    made = planned(None, eventstore_archive=archive, eventstore_archive_checksum=f"sha256:{'0' * 64}")
-    assert (versions.check_new_deployment(made, SILENT, {"es1": {}}) is None) == is_deployed
-
-
-@pytest.mark.parametrize("version", [None, f"{NEXT}.0.0"])
-def test_machines_that_have_run_a_version_tell_it_themselves(version):
+def test_machines_that_have_run_a_version_tell_it_themselves():
+    version = f"{NEXT}.0.0"
     answering = {"members": [{"es_version": ""}, {"es_version": "3.4.0.0"}]}
     assert versions.check_new_deployment(planned(version), answering, {}) is None
     assert (
@@ -121,35 +106,11 @@ def test_a_later_series_is_planned_and_deployed_only_by_name(version, accepted, 
     made = planned(version, eventstore_database_options={"Licensing": {"LicenseKey": "the-key"}})
     assert made["problems"] == []
     assert bool(versions.check_new_deployment(made, SILENT, {}, accepted)) is refused
-    assert bool(versions.note_assumed_version(version, said=True)) is (version == f"{NEXT}.0.0")
-
-
-@pytest.mark.parametrize(
-    ("given", "running", "codes", "said"),
-    [
-        (None, "24.10.14", [], "is not set, and the nodes run 24.10.14"),
-        (None, "23.10.8.0", ["no-answer"], "is not set, and the nodes run 23.10.8"),
-        (None, "", ["tls-expected"], "is not set, and the nodes use TLS"),
-        (None, "", ["no-answer"], ""),
-        (None, "3.4.0.0", [], ""),
-        ("24.10.14", "24.10.14", [], ""),
-        ("24.10.14", "", ["tls-expected"], ""),
-    ],
-)
-def test_a_version_is_asked_for_where_the_default_cannot_be_right(given, running, codes, said):
-    gossip = {"members": [{"es_version": running}], "problems": [{"code": code} for code in codes]}
-    problem = versions.check_version_is_set(planned(given), gossip)
-    assert said in (problem.text if problem else "")
-    assert bool(problem) is bool(said)
+    assert bool(versions.note_unknown_series(version)) is (version == f"{NEXT}.0.0")
 
 
 def test_a_deployment_is_not_new_if_any_host_runs_or_has_run_a_version():
-    made = {"version": f"{NEXT}.0.0", "version_said": True}
+    made = {"version": f"{NEXT}.0.0"}
     assert check_new_deployment(made, {"members": []}, {})
     assert not check_new_deployment(made, {"members": [{}, {"es_version": "26.1.0"}, {}]}, {})
     assert not check_new_deployment(made, {"members": []}, {"a": {}, "b": {"last_versions": {"es": "26.1.0"}}, "c": {}})
-
-
-def test_other_problems_do_not_hide_that_nodes_use_tls():
-    gossip = {"members": [], "problems": [{"code": code} for code in ("no-answer", "tls-expected", "no-quorum")]}
-    assert check_version_is_set({"version_said": False}, gossip).code == "quorum-unknown"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The next step of a growing cluster, from facts as es_preflight and es_gossip_facts return them."""
+"""The next step of a growing cluster, from facts as preflight and es_gossip_facts return them."""
 
 from __future__ import annotations
 
@@ -7,9 +7,10 @@ import typing as t
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.filter.es_steps import es_steps
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import scaling
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import scale_choice
 
 HOSTS = [f"es{number}" for number in range(1, 6)]
 INSECURE = {"eventstore_tls": "insecure"}
@@ -57,8 +58,8 @@ def gossip(master: str = "es1", away: str = "", *, agreed: bool = True) -> dict[
 
 def test_the_step_names_the_machine_its_service_and_what_comes_after():
     step = scaling.plan_next_step(FIVE, gossip(), seen(3, 3, 3, 0, 0))
-    assert (step["action"], step["host"], step["services"]) == ("restart", "es2", ["es-cluster1-database"])
-    assert step["way"] == [
+    assert (step.action, step.host, step.services) == ("restart", "es2", ["es-cluster1-database"])
+    assert step.way == [
         "restart es2/database with ClusterSize 5: writes go on",
         "restart es3/database with ClusterSize 5: writes go on",
         "make es2/database or es3/database leader: writes pause for an election",
@@ -70,18 +71,18 @@ def test_the_step_names_the_machine_its_service_and_what_comes_after():
 
 def test_the_nodes_that_do_not_run_are_not_asked():
     step = scaling.plan_next_step(FIVE, gossip("es2"), seen(3, 5, 5, 0, 0))
-    assert step["action"] == "start"
-    assert [endpoint["host"] for endpoint in step["plan"]["endpoints"]] == HOSTS[:3]
-    assert [endpoint["host"] for endpoint in step["after"]["endpoints"]] == HOSTS[:4]
-    assert (step["plan"]["cluster_size"], step["after"]["cluster_size"]) == (3, 4)
-    assert step["calm"] == 0
+    assert step.action == "start"
+    assert [endpoint["host"] for endpoint in step.before.endpoints] == HOSTS[:3]
+    assert [endpoint["host"] for endpoint in step.after.endpoints] == HOSTS[:4]
+    assert (step.before.size, step.after.size) == (3, 4)
+    assert step.calm_s == 0
 
 
 def test_machines_that_leave_are_stopped_in_between():
     smaller = planned(leaving=("es4", "es5"), **INSECURE)
     step = scaling.plan_next_step(smaller, gossip(), seen(5, 5, 5, 5, 5))
-    assert (step["action"], step["host"], step["services"]) == ("stop", "es4", ["es-cluster1-database"])
-    assert step["way"] == [
+    assert (step.action, step.host, step.services) == ("stop", "es4", ["es-cluster1-database"])
+    assert step.way == [
         "stop es4/database permanently: writes go on",
         "restart es2/database with ClusterSize 3: writes go on",
         "stop es5/database permanently: writes go on, but until the next steps are done, the cluster can lose no node",
@@ -89,9 +90,9 @@ def test_machines_that_leave_are_stopped_in_between():
         "restart es1/database with ClusterSize 3: writes go on",
         "restart es3/database with ClusterSize 3: writes go on",
     ]
-    assert [endpoint["host"] for endpoint in step["plan"]["endpoints"]] == HOSTS
-    assert [endpoint["host"] for endpoint in step["after"]["endpoints"]] == ["es1", "es2", "es3", "es5"]
-    assert (step["after"]["cluster_size"], step["left"]) == (4, [])
+    assert [endpoint["host"] for endpoint in step.before.endpoints] == HOSTS
+    assert [endpoint["host"] for endpoint in step.after.endpoints] == ["es1", "es2", "es3", "es5"]
+    assert (step.after.size, step.left) == (4, [])
 
 
 def test_a_machine_that_has_left_is_not_missed():
@@ -100,7 +101,7 @@ def test_a_machine_that_has_left_is_not_missed():
     machines["es4/database"]["cluster_size"] = 5
     assert scaling.check_scaling(smaller, gossip(away="es4"), machines) == []
     step = scaling.plan_next_step(smaller, gossip(), machines)
-    assert (step["action"], step["host"], step["left"]) == ("stop", "es5", ["es4"])
+    assert (step.action, step.host, step.left) == ("stop", "es5", ["es4"])
 
 
 def test_replicas_come_and_go_first():
@@ -110,18 +111,18 @@ def test_replicas_come_and_go_first():
     }
     machines["es5"]["eventstore_leaving"] = True
     made = plan(machines, with_leaving=True)
-    assert scaling.plan_next_step(made, gossip(), seen(3, 3, 3, 0, 3))["way"] == [
+    assert scaling.plan_next_step(made, gossip(), seen(3, 3, 3, 0, 3)).way == [
         "start es4/database, which copies all data: writes go on",
         "stop es5/database permanently: writes go on",
     ]
     step = scaling.plan_next_step(made, gossip(), seen(3, 3, 3, 3, 3))
-    assert (step["action"], step["host"], step["after"]["cluster_size"]) == ("stop", "es5", 3)
+    assert (step.action, step.host, step.after.size) == ("stop", "es5", 3)
 
 
 def test_a_whole_cluster_has_no_step():
     for made in (FIVE, MANAGED):
         step = scaling.plan_next_step(made, gossip(), seen(5, 5, 5, 5, 5))
-        assert (step["action"], step["way"], step["plan"]["cluster_size"]) == ("", [], 5)
+        assert (step.action, step.way, step.before.size) == ("", [], 5)
 
 
 @pytest.mark.parametrize(
@@ -146,20 +147,43 @@ def test_a_planned_voter_that_runs_as_a_replica_is_left_to_promote_and_not_calle
     assert (problem.code, problem.remedies[0].commands[0].name) == ("role-differs", "promote")
 
 
-def test_without_a_step_there_are_its_reasons_and_no_way():
-    told = es_steps(gossip(""), FIVE, HOSTS, {host: {} for host in HOSTS})
-    assert (bool(told["problems"]), told["way"]) == (True, [])
+def test_without_a_step_there_are_its_reasons():
+    with pytest.raises(TaskFailure, match="cluster-size-unknown"):
+        scale_choice.choose(gossip(""), FIVE, {}, {}, scale_choice.Typed())
 
 
 @pytest.mark.parametrize(("leader", "codes"), [("es1", ["leader-corrupt"]), ("es2", [])])
 def test_no_step_is_taken_if_new_nodes_would_copy_a_corrupt_leader(leader, codes, monkeypatch):
-    monkeypatch.setattr(f"{es_steps.__module__}.all_machines.check_all_machines", lambda *_given, **_more: [])
+    monkeypatch.setattr(scale_choice.all_machines, "check_all_machines", lambda *_given, **_more: [])
     nodes = [{**node, "has_data": node["running"]} for node in seen(3, 3, 3, 0, 0).values()]
     nodes[-1]["has_data"] = True
     nodes[0]["verification"] = {"faults": {"chunk-000001.000000": "does not match its checksum"}}
-    hostvars = {host: {"preflight_look": {"nodes": [node], "problems": []}} for host, node in zip(HOSTS, nodes)}
-    told = es_steps(gossip(leader), FIVE, HOSTS, hostvars)
-    assert [problem["code"] for problem in told["problems"]] == codes
+    looks, found = {host: {"nodes": [node], "problems": []} for host, node in zip(HOSTS, nodes)}, []
+    try:
+        scale_choice.choose(gossip(leader), FIVE, looks, {}, scale_choice.Typed())
+    except TaskFailure as failure:
+        found = failure.result["codes"]
+    assert found == codes
+
+
+@pytest.mark.parametrize(
+    ("is_alive", "has_data", "codes"), [(True, False, ["surplus-node"]), (False, False, []), (True, True, [])]
+)
+def test_site_starts_no_new_voter_beside_one_that_the_inventory_lacks(is_alive, has_data, codes):
+    facts, nodes = gossip(away="es3"), seen(3, 3, 0)
+    facts["members"][3:] = [{**DEAD, "is_alive": is_alive, "in_sync": False, "state": "Slave"}]
+    nodes["es3/database"]["has_data"] = has_data
+    assert [problem.code for problem in scaling.check_new_voters(THREE, facts, nodes)] == codes
+
+
+@pytest.mark.parametrize("advertised", ["es5.example.org", "203.0.113.5"])
+def test_a_host_that_leaves_is_known_by_what_it_advertises(advertised):
+    machines = {host: {"eventstore_int_ip": f"192.168.1.1{host[-1]}", **MODERN} for host in (*HOSTS[:3], "es5")}
+    machines["es5"] |= {"eventstore_leaving": True, "eventstore_advertise_host": advertised}
+    facts, nodes = gossip(away="es3"), seen(3, 3, 0)
+    facts["members"][3:] = [{**DEAD, "internal": f"{advertised}:2113", "is_alive": True, "state": "Follower"}]
+    nodes["es3/database"]["has_data"] = False
+    assert list(scaling.check_new_voters(plan(machines), facts, nodes)) == []
 
 
 def test_a_node_that_does_not_run_yet_may_be_away():
@@ -176,7 +200,7 @@ def test_a_member_that_is_down_is_not_taken_for_a_new_node():
         5  # a restart with the new size was interrupted: its start is the next step
     )
     assert scaling.check_scaling(FIVE, gossip(away="es2"), machines) == []
-    assert scaling.plan_next_step(FIVE, gossip(away="es2"), machines)["services"] == ["es-cluster1-database"]
+    assert scaling.plan_next_step(FIVE, gossip(away="es2"), machines).services == ["es-cluster1-database"]
 
 
 def with_managers(*hosts: str, **variables: object) -> scaling.Plan:
@@ -191,19 +215,23 @@ MANAGED = with_managers(*HOSTS)
 def test_up_to_5_a_new_node_is_a_clone_before_the_master_changes():
     made = with_managers(*HOSTS)
     step = scaling.plan_next_step(made, gossip(), seen(3, 5, 5, 0, 0))
-    assert (step["action"], step["host"], step["services"]) == ("start", "es4", ["es-cluster1"])
-    assert step["calm"] == 30
-    assert step["way"][1:] == [
+    assert (step.action, step.host, step.services) == ("start", "es4", ["es-cluster1"])
+    assert step.calm_s == 30
+    assert step.way[1:] == [
         "restart es1/database with ClusterSize 5: writes pause for an election",
         "start es5/database, which copies all data: writes go on",
     ]
-    sizes = {endpoint["name"]: endpoint["cluster_size"] for endpoint in step["after"]["endpoints"]}
+    sizes = {endpoint["name"]: endpoint["cluster_size"] for endpoint in step.after.endpoints}
     assert sizes == {
         **{"es1/database": 3, "es2/database": 5, "es3/database": 5, "es4/database": 5},
         **{f"es{number}/manager": 0 for number in range(1, 5)},
     }
-    assert step["after"]["cluster_size"] == 3  # the leader's, so that the fourth may be a clone
-    assert step["after"]["cluster"] == {**made["cluster"], "endpoints": step["after"]["endpoints"], "cluster_size": 3}
+    assert step.after.size == 3  # the leader's, so that the fourth may be a clone
+    assert step.after.reduce(made)["cluster"] == {
+        **made["cluster"],
+        "endpoints": step.after.endpoints,
+        "cluster_size": 3,
+    }
 
 
 @pytest.mark.parametrize(("state", "codes"), [("Clone", []), ("CatchingUp", ["not-healthy"])])
@@ -227,8 +255,8 @@ def test_a_step_that_stops_writes_needs_the_name_of_the_cluster():
     assert problem.code == "writes-stop"
     assert "restart es3/database with ClusterSize 3: writes stop until the node is back" in problem.text
     assert scaling.check_scaling(made, gossip(), seen(5, 5, 5, 5, 5), confirmed="cluster1") == []
-    assert not scaling.plan_next_step(made, gossip(), seen(5, 5, 5, 5, 5))["unchecked"]
-    assert scaling.plan_next_step(made, gossip(), seen(5, 3, 5, 0, 0))["unchecked"]
+    assert not scaling.plan_next_step(made, gossip(), seen(5, 5, 5, 5, 5)).is_unchecked
+    assert scaling.plan_next_step(made, gossip(), seen(5, 3, 5, 0, 0)).is_unchecked
 
 
 def test_the_last_node_with_the_larger_size_needs_the_name_up_to_5():
@@ -239,7 +267,7 @@ def test_the_last_node_with_the_larger_size_needs_the_name_up_to_5():
             made["hosts"][host]["leaving"] = True
         made["cluster_size"] = 3
         assert [problem.code for problem in scaling.check_scaling(made, gossip(), left)] == code
-        assert scaling.plan_next_step(made, gossip(), left)["unchecked"] == bool(code)
+        assert scaling.plan_next_step(made, gossip(), left).is_unchecked == bool(code)
 
 
 def test_nodes_of_one_machine_cannot_change_one_after_the_other():
@@ -260,7 +288,7 @@ DEAD = {"name": "192.168.1.19:2113", "host": "", "internal": "192.168.1.19:2113"
         (False, "192.168.1.18,192.168.1.19", []),
         (False, "192.168.1.1", ["may-return"]),
         (True, "192.168.1.19", ["lost-node-runs"]),
-        (True, "", ["not-healthy"]),  # it was left out of the inventory, or has died a moment ago
+        (True, "", ["surplus-node"]),  # it was left out of the inventory, or has died a moment ago
     ],
 )
 def test_a_node_takes_the_place_of_one_that_never_returns(is_alive, lost, codes):
@@ -385,13 +413,13 @@ def test_neither_a_planned_replica_nor_a_former_one_has_the_wrong_role(made: t.A
 
 
 def test_a_replica_with_the_former_size_is_restarted_and_not_removed() -> None:
-    assert scaling.plan_next_step(WITH_REPLICA, gossip(), seen(5, 5, 5, 5, 3))["action"] == "restart"
+    assert scaling.plan_next_step(WITH_REPLICA, gossip(), seen(5, 5, 5, 5, 3)).action == "restart"
 
 
 def test_a_running_node_of_unknown_size_is_not_taken_for_a_stopped_one() -> None:
     nodes = seen(3, 3, 3)
     nodes["es3/database"]["cluster_size"] = None
-    assert scaling.plan_next_step(THREE, gossip(), nodes)["way"] == []
+    assert scaling.plan_next_step(THREE, gossip(), nodes).way == []
 
 
 def test_a_second_node_of_a_host_is_started_by_itself() -> None:
@@ -400,8 +428,8 @@ def test_a_second_node_of_a_host_is_started_by_itself() -> None:
     new = {"es1/b": {"name": "b", "running": False, "cluster_size": None}}
     assert scaling.check_scaling(made, gossip(), {**seen(3, 3, 3, 0, 0), **new}) == []
     step = scaling.plan_next_step(made, gossip(), {**seen(5, 5, 5, 5, 0), **new})
-    assert step["services"] == ["es-b"]
-    assert "es1/b" not in [endpoint["name"] for endpoint in step["plan"]["endpoints"]]
+    assert step.services == ["es-b"]
+    assert "es1/b" not in [endpoint["name"] for endpoint in step.before.endpoints]
     facts = gossip()
     facts["members"][4]["name"] = "es1/b"
     new["es1/b"] |= {"running": True, "cluster_size": 5}
@@ -417,7 +445,7 @@ def test_a_clone_does_not_count_while_the_leader_has_a_place_for_it() -> None:
 @pytest.mark.parametrize(("made", "hands_over"), [(MANAGED, False), (FIVE, True)])
 def test_a_growing_cluster_keeps_the_checks_of_a_stop_and_removes_no_host(made: t.Any, hands_over: bool) -> None:
     step = scaling.plan_next_step(made, gossip(), seen(3, 3, 3, 0, 0))
-    assert (step["unchecked"], step["left"], step["calm"], step["hands_over"]) == (False, [], 0, hands_over)
+    assert (step.is_unchecked, step.left, step.calm_s, step.hands_over) == (False, [], 0, hands_over)
 
 
 def test_the_name_of_another_cluster_confirms_nothing() -> None:
@@ -480,7 +508,7 @@ def test_not_all_voters_leave_in_one_run_and_the_advised_runs_move_them(more: di
     for leaving, sizes, joining in (((1, 3, 6), (3, 3, 3, 0, 0, 0), "45"), ((1, 2, 3), (0, 3, 0, 3, 3, 0), "6")):
         made = plan_six(*leaving, **more)
         assert scaling.check_scaling(made, gossip("es2"), see_six(*sizes)) == []
-        assert scaling.plan_next_step(made, gossip("es2"), see_six(*sizes))["joining"] == [f"es{n}" for n in joining]
+        assert scaling.plan_next_step(made, gossip("es2"), see_six(*sizes)).joining == [f"es{n}" for n in joining]
 
 
 def test_a_new_node_that_has_found_no_cluster_is_removed_first() -> None:

@@ -31,7 +31,7 @@ SECURED = {
 
 
 def node(host: str, version: str = "24.10.14", **more: t.Any) -> Values:
-    """A node as es_servers finds it, with the file of an operator."""
+    """A node as servers.inspect finds it, with the file of an operator."""
     is_kurrent = version.startswith("26")
     name, user = ("kurrentdb", "kurrent") if is_kurrent else ("eventstore", "eventstore")
     seeds = [f"{ip}:2113" for other, ip in ADDRESSES.items() if other != host]
@@ -65,7 +65,6 @@ def test_the_inventory_of_a_secured_package_keeps_what_its_operator_has_chosen()
             "eventstore_version": "24.10.14",
             "eventstore_cluster_name": "orders",
             "eventstore_config_dir": "/etc/es-orders",
-            "eventstore_discovery": "seeds",
             "eventstore_environment": {"EVENTSTORE_TELEMETRY_OPTOUT": "true"},
             "eventstore_database_options": {
                 "Index": "/var/lib/eventstore/index",
@@ -294,7 +293,7 @@ def test_a_node_that_never_had_a_cluster_is_adopted_without_what_only_others_nee
     for name in ("ClusterSize", "DiscoverViaDns", "GossipSeed", "ReplicationIp"):
         del server["options"][name]
     adopted, unknown = adopt({"n1": [server]}, "orders")
-    assert adopted["eventstore"]["vars"]["eventstore_discovery"] == "seeds"
+    assert not {"eventstore_discovery", "eventstore_cluster_dns"} & set(adopted["eventstore"]["vars"])
     assert adopted["eventstore"]["hosts"] == {"n1": {"eventstore_int_ip": ADDRESSES["n1"]}}
     assert [line for line in unknown if not line.startswith("eventstore_archive")] == []
     cluster.machines = {"n1": {**cluster.machines["n1"], "servers": [server]}}

@@ -8,11 +8,11 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action.internal import es_preflight
-from ansible_collections.eventstore.cluster.plugins.filter import es_plan_for
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import tolerated_problems
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import planning, requirements
+from tests.doubles.steps import make_task
 from tests.unit.playbooks.test_redefining_tasks import REDEFINED
 from tests.unit.playbooks.yaml_tasks import list_tasks
 
@@ -26,7 +26,7 @@ def plan_for(playbook: str, variables: t.Mapping[str, object]) -> t.Any:
     for number in (1, 2, 3):
         given = {"version": "24.10.14", "discovery": "seeds", "int_ip": f"10.0.0.{number}", **variables}
         machines[f"es{number}"] = {f"eventstore_{name}": value for name, value in given.items()}
-    return es_plan_for.es_plan_for(plan(machines), playbook, list(machines))
+    return planning.fit_to_playbook(plan(machines), playbook, list(machines))
 
 
 @pytest.mark.parametrize(
@@ -69,21 +69,22 @@ def test_the_nodes_are_found_by_the_options_beside_a_wrong_one() -> None:
 
 def test_the_operator_is_warned_and_a_later_play_plans_again(monkeypatch: pytest.MonkeyPatch) -> None:
     display = MagicMock()
-    monkeypatch.setattr(es_plan_for, "Display", lambda: display)
+    monkeypatch.setattr(planning, "Display", lambda: display)
     assert plan_for("backup", LDAP)["deployed_for"] == "backup"
     assert display.warning.call_args.args[0].count("ldaps needs a licence") == 1
 
 
 def test_a_restore_that_changes_the_version_refuses_because_it_writes_the_configuration() -> None:
-    task = MagicMock(args={"together": {"playbook": "restore", "last_version": "24.10.14"}})
-    action = es_preflight.ActionModule(task, *(MagicMock() for _ in range(5)))
-    action.variables = {"preflight_plan": plan_for("restore", LDAP), "hostvars": {}}
+    task = make_task({"preflight_plan": plan_for("restore", LDAP)})
     with pytest.raises(TaskFailure, match="no-licence"):
-        action.act()
+        requirements.check_hosts(task, requirements.Purpose("restore", last_version="24.10.14"))
+
+
+WRITING_STEPS = ("deploy.prepare_files", "deploy.write_files", "deploy.configure", "deploy.install", "deploy.bring")
 
 
 def test_none_of_these_playbooks_deploys_settings() -> None:
     for playbook in (*tolerated_problems.FINDING_NODES, *tolerated_problems.KEEPING_SETTINGS):
         assert playbook not in REDEFINED
-        parts = [task.args["parts"] for task in list_tasks(playbook) if task.module == "es_machine"]
-        assert ("files" in str(parts)) == (playbook == "start")  # which leaves staged files alone after a mistake
+        writes = any(task.matches(step) for task in list_tasks(playbook) for step in WRITING_STEPS)
+        assert writes == (playbook == "start")  # which leaves staged files alone after a mistake

@@ -7,19 +7,19 @@ import typing as t
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.filter.es_plan_for import es_plan_for
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import PLAYBOOKS
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.adopt import adopt_volume
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.unmanaged import drop_refused_remedies
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps.planning import fit_to_playbook
 
 GIVEN = {"eventstore_managed": False, "eventstore_version": "26.0.4", "eventstore_data_dir": "/srv/volume"}
 
 
 def list_problems(playbook: str = "site", hosts: int = 1, **more: object) -> list[t.Any]:
     inventory = {f"es{n}": {**GIVEN, "ansible_host": f"192.0.2.1{n}", **more} for n in range(hosts)}
-    return es_plan_for(plan(inventory), playbook, list(inventory))["problems"]
+    return fit_to_playbook(plan(inventory), playbook, list(inventory))["problems"]
 
 
 def test_only_playbooks_that_leave_the_node_alone_run() -> None:

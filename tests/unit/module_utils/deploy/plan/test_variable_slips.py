@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.filter.es_notes import es_notes
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import format_problem_lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.summary import format_machine_notes
 from tests.unit.module_utils.deploy.plan.test_licence import planned
 
 
@@ -36,7 +36,7 @@ def test_the_same_name_server_twice_is_planned(second):
 )
 def test_one_address_of_all_nodes_for_clients_is_advised_against(version, options):
     made = planned(version, eventstore_database_options=options)
-    (line,) = es_notes(list(made["hosts"]), {host: {"preflight_plan": made} for host in made["hosts"]})
+    (line,) = format_machine_notes({host: machine["notes"] for host, machine in made["hosts"].items()})
     assert line.startswith(
         "- node1, node2, node3: database: 3 nodes advertise the same address to clients, lb.example.test:"
     )
@@ -63,7 +63,7 @@ def test_an_empty_cluster_name_is_refused_in_yaml_as_in_ini(empty):
 
 @pytest.mark.parametrize(
     ("name", "default"),
-    [("data_dir", "/var/lib/eventstore"), ("backup_dir", "/var/backups/eventstore"), ("discovery", "dns")],
+    [("data_dir", "/var/lib/eventstore"), ("backup_dir", "/var/backups/eventstore"), ("tls", "certificates")],
 )
 def test_the_default_of_another_empty_variable_is_named(name, default):
     made = planned("26.0.4", **{f"eventstore_{name}": None})

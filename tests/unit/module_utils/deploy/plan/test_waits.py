@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import typing as t
 
 import pytest
@@ -120,6 +121,18 @@ def test_other_voters_are_awaited_if_the_stop_needs_them(
 
 
 @pytest.mark.parametrize(
+    ("counts", "stopping", "needed"),
+    [((2, 2, 1), "es3", ["es1", "es2"]), ((2, 2, 1), "es1", ["es1", "es2", "es3"]), ((2, 1, 1, 1), "es4", ["es1"])],
+)
+def test_a_host_with_two_voters_counts_twice(counts: tuple[int, ...], stopping: str, needed: list[str]) -> None:
+    made = make_plan(5)
+    made["hosts"] = {host: made["hosts"][host] for host in list(made["hosts"])[: len(counts)]}
+    for machine, count in zip(made["hosts"].values(), counts):
+        machine["nodes"] = [{**machine["nodes"][0], "name": f"node{number}"} for number in range(count)]
+    assert waits.list_needed_voters(made, "rolling_restart", [stopping]) == needed
+
+
+@pytest.mark.parametrize(
     ("views", "stopped", "absent"),
     [
         (ask(*IN_SYNC), [], {}),
@@ -218,3 +231,36 @@ def test_only_a_roll_ignores_the_clock_of_the_controller(
     gossip["problems"] += [skew] * servers_differ
     assert is_controller_clock(skew, gossip, playbook, {"es2": {"problems": [skew]}}) == is_harmless
     assert not is_controller_clock({**skew, "code": "port-taken"}, gossip, playbook, {"es2": {"problems": [skew]}})
+
+
+def judge_managers(silence: t.Any, listed: str = "Manager dead", second: str = "Slave") -> t.Any:
+    """Return the facts of three hosts with managers, of which the second one does not answer."""
+    words = {"10.0.0.1": "Master", "10.0.0.2": second, "10.0.0.3": "Slave", "10.0.0.2/manager": listed}
+    nodes = [node(1, words), node(2, REFUSED if "dead" in second else words), node(3, words)]
+    views = []
+    for each in (*nodes, manager(2, silence)):
+        host = f"es{each.target.address.host[-1]}"
+        target = dataclasses.replace(each.target, host=host, name=f"{host}/{each.target.kind}")
+        views.append(dataclasses.replace(each, target=target))
+    return judge(*views)
+
+
+@pytest.mark.parametrize(
+    ("gossip", "restarts_all", "absent"),
+    [
+        (judge_managers(FROZEN), False, {"es2": "hung"}),
+        (judge_managers(FROZEN, second="Slave dead"), False, {"es2": "hung"}),  # it would never start its node
+        (judge_managers(FROZEN, "Manager"), True, {}),  # the others see it
+        (judge_managers(REFUSED), True, {}),
+        (judge_managers(AWAY), False, {}),
+        (judge_managers(AWAY), True, {"es2": "hung"}),  # its queue of connections is full
+    ],
+)
+def test_a_host_hangs_if_its_manager_does(gossip: t.Any, restarts_all: bool, absent: dict[str, str]) -> None:
+    assert waits.find_absent_hosts(gossip, inspect_hosts(), restarts_all=restarts_all) == absent
+
+
+@pytest.mark.parametrize(("silence", "is_advised"), [(FROZEN, True), (AWAY, True), (REFUSED, False)])
+def test_status_names_the_restart_of_a_hung_manager(silence: t.Any, is_advised: bool) -> None:
+    (problem,) = add_ways_back(judge_managers(silence), make_plan(), inspect_hosts())
+    assert ("rolling_restart -e rolling_all=orders --limit es2`" in problem["hint"]) == is_advised

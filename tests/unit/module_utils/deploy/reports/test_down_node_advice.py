@@ -25,7 +25,9 @@ REINSTALLED, NEW = look(is_deployed=False), look(is_deployed=False, has_data=Fal
 GONE = {"nodes": [], "is_silent": True}
 
 
-def review(*machines: t.Any, leaving: int = 0, problems: t.Sequence[t.Any] = (), alive: str = "") -> list[t.Any]:
+def review(
+    *machines: t.Any, leaving: int = 0, problems: t.Sequence[t.Any] = (), alive: str = "", views: t.Sequence[t.Any] = ()
+) -> list[t.Any]:
     """Return the problems of a cluster. ``machines``: the looks at es1, es2 and so on."""
     looks = {f"es{number}": seen for number, seen in enumerate(machines, start=1)}
     staying = list(looks)[: len(looks) - leaving]
@@ -40,9 +42,10 @@ def review(*machines: t.Any, leaving: int = 0, problems: t.Sequence[t.Any] = (),
         {"name": f"{host}/database", "host": host, "answers": host in up, "is_alive": host == alive} for host in staying
     ]
     for member in members:
-        member["in_sync"] = member["answers"]
+        member.update(in_sync=member["answers"], address=member["name"])
     gossip = {"members": members, "has_quorum": len(up) >= made["quorum_size"], "problems": list(problems)}
-    gossip["views"] = []
+    gossip["managers"] = []
+    gossip["views"] = [{"address": "", "is_unreached": False, **view} for view in views]
     return add_ways_back(gossip, made, looks)
 
 
@@ -77,10 +80,7 @@ def advise(*machines: t.Any, **more: t.Any) -> list[str]:
         ),
         ((UP, UP, GONE), ["machine-unreachable es3: replace -e lost=es3"]),
         ((UP, GONE, GONE), ["machine-unreachable es2, es3: recover"]),
-        (
-            (UP, STOPPED, GONE),
-            ["not-running es2: start -e lost=es3", "machine-unreachable es3: start -e lost=es3; replace -e lost=es3"],
-        ),
+        ((UP, STOPPED, GONE), ["not-running es2: start -e lost=es3", "machine-unreachable es3: replace -e lost=es3"]),
     ],
 )
 def test_each_loss_has_its_command(machines: t.Any, expected: list[str]) -> None:
@@ -98,7 +98,7 @@ def test_a_machine_whose_node_the_others_see_is_not_called_lost() -> None:
 
 def test_one_cause_has_one_message() -> None:
     exited = {"code": "not-running", "text": "it exited", "hint": "", "where": "es3/database"}
-    assert advise(UP, UP, look(reason="exited"), problems=[exited]) == ["not-running es3: "]
+    assert advise(UP, UP, look(reason="exited"), problems=[exited]) == ["not-running es3: start"]
     assert [line.split()[0] for line in advise(UP, UP, EMPTIED, problems=[exited])] == ["data-missing"]
     assert advise(UP, UP, STOPPED, problems=[{**exited, "code": "two-databases"}]) == ["two-databases es3: "]
 

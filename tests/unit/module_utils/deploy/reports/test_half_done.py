@@ -12,7 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.
     add_half_done_changes,
     report_unfinished_scaling,
 )
-from tests.advice import read_advice
+from tests.support.advice import read_advice
 
 VARIABLES = {"eventstore_version": "24.10.14", "eventstore_tls": "insecure", "eventstore_cluster_name": "orders"}
 

@@ -5,7 +5,11 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.new_host_diff import Step, shorten
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.new_host_diff import (
+    Step,
+    Subject,
+    shorten,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 
 UNIT = "/etc/systemd/system/es.service"
@@ -21,21 +25,21 @@ def start(old_unit=""):
     outcome.change(UNIT, old_unit, "[Unit]\n")
     outcome.change("es", "stopped\n", "running\n")
     return Step(
-        "es_service", "the services", {"unit": UNIT, "diff": {"before": outcome.before, "after": outcome.after}}
+        "es_service", Subject.SERVICES, {"unit": UNIT, "diff": {"before": outcome.before, "after": outcome.after}}
     )
 
 
 def install(*removed):
     after = {"versions": ["/opt/es/26.0.4"], "programs": [], "directories": ["/var/lib/es"]}
     diff = {"before": {"versions": list(removed)}, "after": after}
-    return Step("es_distribution", "the software", {"removed": list(removed), "diff": diff})
+    return Step("es_distribution", Subject.SOFTWARE, {"removed": list(removed), "diff": diff})
 
 
-CONFIGURATION = write("es_config", "the configuration", "/etc/es/database.yaml")
+CONFIGURATION = write("es_config", Subject.CONFIGURATION, "/etc/es/database.yaml")
 
 
 def test_each_subject_has_one_line():
-    steps = [install(), CONFIGURATION, start(), write("es_timers", "the timers", *(f"/units/{n}" for n in "abcd"))]
+    steps = [install(), CONFIGURATION, start(), write("", Subject.TIMERS, *(f"/units/{n}" for n in "abcd"))]
     (summary,) = shorten("es2", steps, shows_configuration=False)
     assert summary["prepared"].splitlines() == [
         "New on es2 (-v shows the full diff):",
@@ -53,7 +57,12 @@ def test_the_first_host_shows_its_configuration():
 
 
 @pytest.mark.parametrize(
-    "step", [install("/opt/es/24.10.4"), start("[Unit]\nOld=1\n"), write("es_config", "it", "/a", before="old\n")]
+    "step",
+    [
+        install("/opt/es/24.10.4"),
+        start("[Unit]\nOld=1\n"),
+        write("es_config", Subject.CONFIGURATION, "/a", before="old\n"),
+    ],
 )
 def test_what_is_replaced_or_removed_keeps_its_full_diff(step):
     diff = step.result["diff"]

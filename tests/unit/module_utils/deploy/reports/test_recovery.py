@@ -39,7 +39,7 @@ def checkpoints(**machines):
 
 
 def text(answer):
-    return "\n".join(answer["lines"])
+    return "\n".join(answer.lines)
 
 
 @pytest.mark.parametrize(
@@ -57,15 +57,15 @@ def text(answer):
 )
 def test_the_order(machines, order, last):
     answer = plan_recovery(gossip(), PLAN, checkpoints(**machines))
-    assert (answer["order"], answer["last"], answer["problems"]) == (order, last, [])
+    assert (answer.order, answer.last, answer.problems) == (order, last, ())
 
 
 def test_a_replica_comes_last_and_its_data_are_no_part_of_a_majority():
     replica = {"nodes": [{"name": "database", "role": "read_only"}]}
     plan = {**PLAN, "hosts": {**PLAN["hosts"], "r": replica}}
     answer = plan_recovery(gossip(), plan, checkpoints(a=(10, 500), b=(10, 700), r=(10, 900)))
-    assert (answer["order"], answer["last"]) == (["b", "a"], ["r"])
-    assert plan_recovery(gossip(), plan, checkpoints(a=(10, 500), r=(10, 900)))["problems"]
+    assert (answer.order, answer.last) == (["b", "a"], ["r"])
+    assert plan_recovery(gossip(), plan, checkpoints(a=(10, 500), r=(10, 900))).problems
 
 
 @pytest.mark.parametrize(
@@ -79,8 +79,8 @@ def test_a_replica_comes_last_and_its_data_are_no_part_of_a_majority():
 )
 def test_refused(machines, words):
     answer = plan_recovery(gossip(), PLAN, checkpoints(**machines))
-    assert (answer["order"], answer["last"]) == ([], [])
-    (problem,) = answer["problems"]
+    assert (answer.order, answer.last) == ((), ())
+    (problem,) = answer.problems
     assert words in problem["text"]
     assert "nothing was started" in problem["text"]
 
@@ -99,7 +99,7 @@ def test_refused(machines, words):
     ],
 )
 def test_the_way_on_never_leaves_out_a_node_that_has_data(machines, way):
-    (problem,) = plan_recovery(gossip(), PLAN, checkpoints(**machines))["problems"]
+    (problem,) = plan_recovery(gossip(), PLAN, checkpoints(**machines)).problems
     assert way in problem["hint"]
     assert ("new cluster" in problem["hint"]) == (set(machines.values()) == {None})
 
@@ -109,22 +109,22 @@ def test_replicas_that_the_inventory_makes_voters_are_not_said_to_have_every_wri
     leaderless = gossip("a")
     leaderless["members"][0]["state"] = "ReadOnlyLeaderless"
     for answer in (plan_recovery(gossip(), PLAN, files, ["a/database"]), plan_recovery(leaderless, PLAN, files)):
-        assert answer["order"] == []
+        assert answer.order == ()
         assert "every acknowledged write" not in text(answer)
-        assert "a/database, which ran as read-only replicas" in answer["problems"][0]["text"]
+        assert "a/database, which ran as read-only replicas" in answer.problems[0]["text"]
 
 
 def test_no_new_cluster_is_advised_beside_a_replica_with_data():
     plan = {**PLAN, "hosts": {**PLAN["hosts"], "r": {"nodes": [{"name": "database", "role": "read_only"}]}}}
     answer = plan_recovery(gossip(), plan, checkpoints(a=None, b=None, c=None, r=(10, 900)))
     assert "r/database: does not answer, epoch at 10, log up to 900; a replica" in text(answer)
-    assert "new cluster" not in answer["problems"][0]["hint"]
+    assert "new cluster" not in answer.problems[0]["hint"]
 
 
 @pytest.mark.parametrize("voters", [{}, {"a": None, "b": None, "c": None}, {"a": (10, 500)}])
 def test_a_replica_that_has_more_than_the_voters_left_is_promoted_and_no_backup_restored(voters):
     plan = {**PLAN, "hosts": {**PLAN["hosts"], "r": {"nodes": [{"name": "database", "role": "read_only"}]}}}
-    (problem,) = plan_recovery(gossip(), plan, checkpoints(**voters, r=(10, 900)))["problems"]
+    (problem,) = plan_recovery(gossip(), plan, checkpoints(**voters, r=(10, 900))).problems
     assert "promote -e lost=a,b,c -e stop_cluster=cluster1" in problem["hint"]
     assert "first exchange the roles in the inventory, so that eventstore_role is voting on r" in problem["hint"]
     assert "backup" not in problem["hint"]
@@ -136,10 +136,10 @@ def test_a_replica_that_has_more_than_the_voters_left_is_promoted_and_no_backup_
 def test_replicas_that_the_inventory_makes_voters_are_promoted_without_the_silent_machines():
     files, replicas = checkpoints(a=(10, 500), b=(10, 700), c=(10, 700)), [f"{host}/database" for host in HOSTS]
     plan = {**PLAN, "hosts": {**PLAN["hosts"], "old": {"nodes": [{"name": "database", "role": "read_only"}]}}}
-    (problem,) = plan_recovery(gossip(), plan, files, replicas)["problems"]
+    (problem,) = plan_recovery(gossip(), plan, files, replicas).problems
     assert problem["remedies"][0]["commands"][0]["variables"] == {"lost": "old", "stop_cluster": "cluster1"}
     assert "exchange" not in problem["hint"]
-    assert "put their hosts back" in plan_recovery(gossip(), PLAN, files, replicas)["problems"][0]["hint"]
+    assert "put their hosts back" in plan_recovery(gossip(), PLAN, files, replicas).problems[0]["hint"]
 
 
 def test_it_explains():
@@ -156,25 +156,25 @@ def test_nodes_that_run_and_do_not_find_each_other():
 
 def test_a_cluster_with_quorum_is_left_alone():
     answer = plan_recovery(gossip("a", "b", quorum=True), PLAN, checkpoints(a=(10, 500), b=None))
-    assert (answer["order"], answer["problems"]) == ([], [])
+    assert (answer.order, answer.problems) == ((), ())
     assert "nothing to recover" in text(answer)
 
 
 def test_a_cluster_whose_logs_stand_still_is_not_started():
     answer = plan_recovery({**gossip("a", "b", "c"), "is_stalled": True}, PLAN, checkpoints(a=(10, 500), b=(10, 500)))
-    assert (answer["order"], answer["problems"]) == ([], [])
+    assert (answer.order, answer.problems) == ((), ())
     assert "has a leader, but logs stand still" in text(answer)
 
 
 def test_a_larger_cluster_size_of_the_nodes_wins():
     answer = plan_recovery({**gossip(), "cluster_size": 5}, PLAN, checkpoints(a=(10, 500), b=(10, 700)))
-    assert answer["problems"]
+    assert answer.problems
 
 
 def test_a_checkpoint_that_is_cut_short_is_no_data():
     files = {"database": {"writer.chk": base64.b64encode(b"\1\2").decode()}}
     answer = plan_recovery(gossip(), PLAN, {"a": files, **checkpoints(b=(10, 500), c=(10, 700))})
-    assert answer["last"] == ["a"]
+    assert answer.last == ["a"]
 
 
 @pytest.mark.parametrize(
@@ -243,11 +243,11 @@ def test_new_cluster_starts_nodes_that_cannot_elect_without_the_data_that_are_th
 
 
 def test_a_majority_of_new_machines_is_led_to_the_restore():
-    (problem,) = plan_recovery(gossip(), PLAN, checkpoints(a=None, b=None))["problems"]
+    (problem,) = plan_recovery(gossip(), PLAN, checkpoints(a=None, b=None)).problems
     site, restore = problem["remedies"][0]["commands"]
     assert (site["limit"], site["variables"]["new_cluster"]) == (["a", "b"], "cluster1")
     assert (restore["playbook"], restore["variables"]["lost"]) == ("restore", "c")
-    assert "remedies" not in plan_recovery(gossip(), PLAN, checkpoints(a=None))["problems"][0]
+    assert "remedies" not in plan_recovery(gossip(), PLAN, checkpoints(a=None)).problems[0]
 
 
 def test_a_new_cluster_beside_a_node_with_data_says_that_it_can_discard_those_too():
@@ -259,14 +259,14 @@ def test_a_new_cluster_beside_a_node_with_data_says_that_it_can_discard_those_to
 def test_a_corrupt_node_is_started_only_if_the_majority_needs_it(third, order):
     found = checkpoints(a=(10, 700), b=(10, 600), c=third)
     answer = plan_recovery(gossip(), PLAN, found, corrupt={"a/database": ["chunk-000000.000000 is torn"]})
-    assert answer["order"] == order
+    assert answer.order == order
     assert "repair --limit a" in text(answer)
 
 
 def test_a_corrupt_node_in_start_empty_is_started_when_the_others_have_quorum() -> None:
     found = checkpoints(a=(10, 700), b=(10, 600), c=(10, 600))
     answer = plan_recovery(gossip(), PLAN, found, corrupt={"a/database": ["it is torn"]}, given_up=["a"])
-    assert (answer["order"], answer["last"], answer["corrupt"]) == (["b", "c"], ["a"], [])
+    assert (answer.order, answer.last, answer.corrupt) == (["b", "c"], ["a"], [])
 
 
 def plan_with(**roles: list[str]) -> t.Any:
@@ -310,7 +310,7 @@ def test_stopped_nodes_are_not_said_to_run() -> None:
 def test_a_promotion_is_advised_only_if_the_best_replica_beats_every_voter(machines: t.Any, is_advised: bool) -> None:
     plan = plan_with(d=["voting"], e=["voting"], r=["read_only"], s=["read_only"])
     plan.update(cluster_size=5, quorum_size=3)
-    (problem,) = plan_recovery(gossip(), plan, checkpoints(**machines))["problems"]
+    (problem,) = plan_recovery(gossip(), plan, checkpoints(**machines)).problems
     assert ("cluster.promote" in problem["hint"]) == is_advised
 
 
@@ -322,7 +322,7 @@ def test_the_voters_that_are_left_are_to_be_stopped_before_a_promotion() -> None
 
 def test_no_start_is_advised_if_the_empty_nodes_of_one_host_are_a_majority() -> None:
     plan = plan_with(b=["voting", "voting"], c=[])
-    (problem,) = plan_recovery(gossip(), plan, checkpoints(a=(10, 500)))["problems"]
+    (problem,) = plan_recovery(gossip(), plan, checkpoints(a=(10, 500))).problems
     assert "remedies" not in problem
 
 
@@ -341,7 +341,7 @@ def test_new_cluster_does_not_let_the_empty_nodes_of_one_host_outvote_the_data(s
 @pytest.mark.parametrize(("cut", "first"), [(400, "c"), (401, "a")])
 def test_an_epoch_that_begins_where_the_log_is_cut_does_not_count(cut: int, first: str) -> None:
     found = checkpoints(a=(400, 900, cut), b=(10, 500), c=(10, 700))
-    assert plan_recovery(gossip(), PLAN, found)["order"][0] == first
+    assert plan_recovery(gossip(), PLAN, found).order[0] == first
 
 
 def test_new_cluster_is_not_refused_if_it_starts_no_empty_node() -> None:
@@ -368,7 +368,7 @@ def test_new_cluster_does_not_let_empty_nodes_elect_the_shorter_of_two_logs() ->
     ],
 )
 def test_a_log_that_loses_its_last_epoch_is_compared_by_length(logs: dict[str, tuple[int, ...]], longest: str) -> None:
-    (problem,) = plan_recovery(gossip(), plan_with(r=["read_only"], s=["read_only"]), checkpoints(**logs))["problems"]
+    (problem,) = plan_recovery(gossip(), plan_with(r=["read_only"], s=["read_only"]), checkpoints(**logs)).problems
     assert (f"{longest}/database has the longest log" if longest else "replicate from a/database") in problem["hint"]
 
 
@@ -415,19 +415,19 @@ def test_no_second_empty_node_is_allowed_to_start_by_itself() -> None:
     plan = plan_with()
     plan["hosts"]["b"]["nodes"][0]["config"] = "/etc/database.yaml"
     found = plan_recovery(gossip(), plan, checkpoints(a=(10, 500), b=None, c=None), emptied=["b/database"])
-    assert "--limit a,c`" in found["problems"][0]["hint"]
-    assert "`rm " not in found["problems"][0]["hint"]
+    assert "--limit a,c`" in found.problems[0]["hint"]
+    assert "`rm " not in found.problems[0]["hint"]
 
 
 @pytest.mark.parametrize("first", [(10, 500), None])
 def test_the_data_of_a_node_that_runs_on_an_unreachable_host_are_not_given_up(first: tuple[int, int] | None) -> None:
-    (problem,) = plan_recovery(gossip("c"), PLAN, checkpoints(a=first, b=None))["problems"]
+    (problem,) = plan_recovery(gossip("c"), PLAN, checkpoints(a=first, b=None)).problems
     assert "connection to c" in problem["hint"]
     assert "new_cluster" not in problem["hint"]
 
 
 def test_no_second_empty_node_is_started_beside_one_that_runs() -> None:
-    (problem,) = plan_recovery(gossip("c"), PLAN, checkpoints(a=(10, 500), b=None, c=None))["problems"]
+    (problem,) = plan_recovery(gossip("c"), PLAN, checkpoints(a=(10, 500), b=None, c=None)).problems
     assert "--limit a,c`" in problem["hint"]
     assert "cluster.stop" not in problem["hint"]
 
@@ -447,5 +447,5 @@ def test_a_node_outside_of_the_play_is_no_obstacle_if_it_cannot_outvote_the_data
 
 
 def test_new_hosts_are_deployed_before_the_restore() -> None:
-    (problem,) = plan_recovery(gossip(), PLAN, checkpoints(a=None, b=None, c=None))["problems"]
+    (problem,) = plan_recovery(gossip(), PLAN, checkpoints(a=None, b=None, c=None)).problems
     assert [command["playbook"] for command in problem["remedies"][0]["commands"]] == ["site", "restore"]

@@ -7,11 +7,11 @@ import typing as t
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.filter.es_plan_for import es_plan_for
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import abandoned
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.plan_problems import attach_problems
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps.planning import fit_to_playbook
 
 INVENTORY = {
     "eventstore_version": "5.0.11",
@@ -30,7 +30,7 @@ def make_plan(**more: object) -> Plan:
 
 @pytest.mark.parametrize("playbook", ["site", "start"])
 def test_the_settings_and_the_package_of_the_new_version_are_left_out(playbook: str) -> None:
-    made = es_plan_for(make_plan(), playbook, ["es1"], abandon="20.10.6")
+    made = fit_to_playbook(make_plan(), playbook, ["es1"], abandon="20.10.6")
     options, software = made["hosts"]["es1"]["nodes"][0]["options"], made["hosts"]["es1"]["software"]
     assert (made["problems"], made["cluster"]) == ([], plan_cluster())
     assert (options["MaxMemTableSize"], "EnableAtomPubOverHttp" in options, software["archive"]) == (5000, False, None)
@@ -38,7 +38,7 @@ def test_the_settings_and_the_package_of_the_new_version_are_left_out(playbook: 
 
 def test_an_abandoned_rolling_upgrade_leaves_out_a_new_variable_and_keeps_the_package() -> None:
     given = make_plan(eventstore_version="22.10.5", eventstore_environment={"EVENTSTORE_TELEMETRY_OPTOUT": "true"})
-    made = es_plan_for(given, "rolling_upgrade", ["es1"], abandon="23.10.8")
+    made = fit_to_playbook(given, "rolling_upgrade", ["es1"], abandon="23.10.8")
     machine = made["hosts"]["es1"]
     assert (len(given["problems"]), made["problems"], machine["nodes"][0]["environment"]) == (3, [], {})
     assert machine["software"] == given["hosts"]["es1"]["software"]
@@ -52,12 +52,12 @@ def plan_cluster() -> object:
     ("playbook", "abandon"), [("site", ""), ("site", "5.0.11"), ("rolling_upgrade", ""), ("scale", "20.10.6")]
 )
 def test_other_runs_still_refuse_them(playbook: str, abandon: str) -> None:
-    problems = es_plan_for(make_plan(), playbook, ["es1"], abandon=abandon)["problems"]
+    problems = fit_to_playbook(make_plan(), playbook, ["es1"], abandon=abandon)["problems"]
     assert {problem["code"] for problem in problems} == {"unknown-variable", "unknown-option"}
 
 
 def test_other_mistakes_are_still_refused() -> None:
-    problems = es_plan_for(make_plan(eventstore_data_dri="/data"), "site", ["es1"], abandon="20.10.6")["problems"]
+    problems = fit_to_playbook(make_plan(eventstore_data_dri="/data"), "site", ["es1"], abandon="20.10.6")["problems"]
     assert ["eventstore_data_dri" in problem["text"] for problem in problems] == [True] * 3
 
 

@@ -90,25 +90,25 @@ ACCEPTED = {"accept": "23.10.6", "stop_cluster": "cluster1"}
 )
 def test_the_hop_that_changes_tls_is_told_and_accepted_like_any_other(asked, refusal):
     found = check(gossip(), planned(), looks(True, True, True), Asked(**asked))
-    assert found["hop"]["nodes"] == [f"{host}/database" for host in HOSTS]
-    assert (found["hop"]["from"], found["hop"]["to"], found["hop"]["tls"]) == ("23.10.6", "23.10.6", "insecure")
-    assert found["lines"][0] == "cluster1 gets TLS, STOP ALL nodes, upgrade, start all"
-    assert "The playbook users changes it" in " ".join(" ".join(found["lines"]).split())
-    assert refusal in found["refusal"]
-    assert bool(refusal) == bool(found["refusal"])
+    assert found.hop["nodes"] == [f"{host}/database" for host in HOSTS]
+    assert (found.hop["from"], found.hop["to"], found.hop["tls"]) == ("23.10.6", "23.10.6", "insecure")
+    assert found.lines[0] == "cluster1 gets TLS, STOP ALL nodes, upgrade, start all"
+    assert "The playbook users sets their passwords" in " ".join(" ".join(found.lines).split())
+    assert refusal in found.refusal
+    assert bool(refusal) == bool(found.refusal)
 
 
 def test_tls_and_the_version_change_one_after_the_other():
     found = check(gossip("22.10.5"), planned(), looks(True, True, True, version="22.10.5"), Asked(**ACCEPTED))
-    assert "eventstore_tls would change with the version" in found["refusal"]
-    assert "-e eventstore_version=22.10.5" in found["refusal"]
+    assert "eventstore_tls would change with the version" in found.refusal
+    assert "-e eventstore_version=22.10.5" in found.refusal
     found = check(gossip("22.10.5"), planned(), looks(False, False, False, version="22.10.5"), Asked(**ACCEPTED))
-    assert found["refusal"] == ""
+    assert found.refusal == ""
 
 
 def test_where_nothing_changes_there_is_no_hop():
     found = check(gossip(), planned(), looks(False, False, False), Asked(stop_all=True, **ACCEPTED))
-    assert (found["hop"], found["refusal"]) == ({}, "")
+    assert (found.hop, found.refusal) == (None, "")
 
 
 def test_a_machine_with_any_service_of_the_old_family_says_nothing_about_tls():

@@ -7,8 +7,6 @@ import typing as t
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.filter import es_upgrade_check as plugin
-from ansible_collections.eventstore.cluster.plugins.filter.es_upgrade_check import FilterModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import refusals
@@ -18,9 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
     _check_quorum,
     find_upgrade_refusal,
 )
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_line import CommandLine
 
-es_upgrade_check = FilterModule().filters()["es_upgrade_check"]
 HOSTS = ("node1", "node2", "node3")
 PROBLEM = {"code": "behind", "text": "node2/database: is 9 bytes behind", "hint": "Wait"}
 HEALTHY = {"has_quorum": True, "healthy": True, "problems": [], "views": []}
@@ -64,7 +60,7 @@ def serving(*usages, subject="CN=eventstoredb-node"):
 
 
 def begin(hops=(ROLL,), *, gossip=HEALTHY, problems=(), looks=RUN, asked=NOTHING, made=PLAN):
-    return gossip, made, looks, asked, {"hops": hops, "problems": problems}
+    return gossip, made, looks, asked, refusals.Way(hops, problems=problems)
 
 
 REFUSED = [
@@ -100,7 +96,7 @@ REFUSED = [
     (begin([STOP]), ["needs a full stop", "eventstore.cluster.full_stop_upgrade"]),
     (begin(asked=Asked(stop_all=True)), ["allow a rolling upgrade", "eventstore.cluster.rolling_upgrade"]),
     (begin([STOP], asked=Asked(stop_all=True, stop_cluster="other")), ["-e stop_cluster=cluster1"]),
-    (begin([DOORS]), ["before this upgrade (1)", "undone after it (1)", "-e upgrade_accept=4.1.4"]),
+    (begin([DOORS]), ["needs preparations and makes changes that cannot be undone", "-e upgrade_accept=4.1.4"]),
     (begin([DOORS], asked=Asked(accept="4.1.3")), ["-e upgrade_accept=4.1.4"]),
 ]
 
@@ -109,7 +105,7 @@ REFUSED = [
 def test_it_says_no(case, words):
     said = find_upgrade_refusal(*case)
     assert all(word in said for word in words), said
-    assert not said.startswith("- ") or case[-1]["problems"]
+    assert not said.startswith("- ") or case[-1].problems
     assert said.startswith("- ") or "Nothing was changed" in said or "No node was stopped" in said
 
 
@@ -128,7 +124,7 @@ def test_it_says_no(case, words):
         begin([DOORS], asked=Asked(check=True)),
         begin([STOP], asked=Asked(check=True)),
     ],
-    ids=lambda case: f"{len(case[-1]['hops'])} hops, {case[-2]}",
+    ids=lambda case: f"{len(case[-1].hops)} hops, {case[-2]}",
 )
 def test_it_says_nothing_where_the_hop_may_begin(case):
     assert find_upgrade_refusal(*case) == ""
@@ -143,46 +139,44 @@ def members(*versions):
 def check(*versions, stopped=(), **asked):
     gossip = {**HEALTHY, "members": members(*versions), "quorum_size": 2, "cluster_size": 3}
     looks = {host: {**RUNS, "running": [] if host in stopped else RUNS["running"]} for host in HOSTS}
-    return es_upgrade_check(
-        gossip, PLAN, list(HOSTS), {host: {"preflight_look": looks[host]} for host in HOSTS}, **asked
-    )
+    return refusals.check(gossip, PLAN, looks, Asked(**asked))
 
 
 def test_the_hop_and_its_lines_come_with_the_refusal():
     said = check("4.0.3.0", "4.0.3.0", "4.0.3.0")
-    assert (said["hop"]["from"], said["hop"]["to"]) == ("4.0.3", "4.1.4")
-    assert any("Upgrade 1 of 1" in line for line in said["lines"])
-    assert not any("Nothing was changed" in line for line in said["lines"])
-    assert "-e upgrade_accept=4.1.4" in said["refusal"]
-    assert check("4.0.3.0", "4.0.3.0", "4.0.3.0", accept="4.1.4")["refusal"] == ""
+    assert (said.hop["from"], said.hop["to"]) == ("4.0.3", "4.1.4")
+    assert any("Upgrade 1 of 1" in line for line in said.lines)
+    assert not any("Nothing was changed" in line for line in said.lines)
+    assert "-e upgrade_accept=4.1.4" in said.refusal
+    assert check("4.0.3.0", "4.0.3.0", "4.0.3.0", accept="4.1.4").refusal == ""
 
 
 def test_a_hop_that_begins_does_not_repeat_what_the_operator_has_accepted():
     versions = ["4.0.3.0"] * 3
-    assert "ONE WAY" in str(check(*versions, accept="4.1.4", check=True)["lines"])
-    lines = check(*versions, accept="4.1.4")["lines"]
+    assert "ONE WAY" in str(check(*versions, accept="4.1.4", check=True).lines)
+    lines = check(*versions, accept="4.1.4").lines
     assert "Upgrade 1 of 1: 4.0.3 -> 4.1.4, rolling, followers first, leader last" in lines
     assert "ONE WAY" not in str(lines)
 
 
 def test_nothing_to_do():
     said = check("4.1.4.0", "4.1.4.0", "4.1.4.0")
-    assert (said["hop"], said["refusal"]) == ({}, "")
+    assert (said.hop, said.refusal) == (None, "")
 
 
 def test_a_version_of_which_no_document_tells_is_there_already():
     """3.4.0 is no target of any upgrade."""
     made = planned(eventstore_version="3.4.0")
     gossip = {**HEALTHY, "members": members(*["3.4.0.0"] * 3), "quorum_size": 2, "cluster_size": 3}
-    said = es_upgrade_check(gossip, made, list(HOSTS), {host: {"preflight_look": RUNS} for host in HOSTS})
-    assert (said["hop"], said["refusal"]) == ({}, "")
-    assert said["lines"] == ["cluster1 runs 3.4.0 on every node; there is nothing to do"]
+    said = refusals.check(gossip, made, RUN, NOTHING)
+    assert (said.hop, said.refusal) == (None, "")
+    assert said.lines == ["cluster1 runs 3.4.0 on every node; there is nothing to do"]
 
 
 def test_a_silent_node_is_refused_unless_nothing_runs_on_its_machine_or_all_are_stopped():
-    assert "unknown-version" in check("4.0.3.0", "4.0.3.0", "")["refusal"]
-    assert check("4.0.3.0", "4.0.3.0", "", stopped=["node3"])["hop"]["from"] == "4.0.3"
-    assert "unknown-version" not in check("4.0.3.0", "4.0.3.0", "", stop_all=True)["refusal"]
+    assert "unknown-version" in check("4.0.3.0", "4.0.3.0", "").refusal
+    assert check("4.0.3.0", "4.0.3.0", "", stopped=["node3"]).hop["from"] == "4.0.3"
+    assert "unknown-version" not in check("4.0.3.0", "4.0.3.0", "", stop_all=True).refusal
 
 
 BARE = {"running": [], "last_versions": {}, "nodes": [{"name": "database", "running": False, "cluster_size": None}]}
@@ -243,15 +237,6 @@ def test_the_switch_for_certificates_without_client_auth_counts_in_the_environme
     assert ("without clientAuth" in said) is is_refused
 
 
-def test_a_repeated_upgrade_keeps_all_options(monkeypatch: pytest.MonkeyPatch) -> None:
-    gossip, plan, *_rest = begin()
-    variables = {"stop_wait": "90", "eventstore_admin_password": "secret"}
-    monkeypatch.setattr(plugin, "read_command_line", lambda: CommandLine(names=variables))
-    monkeypatch.setattr(plugin.refusals, "check", lambda _gossip, _plan, _looks, asked: asked.repeat(plan).variables)
-    found = plugin.es_upgrade_check(gossip, plan, ["node1"], {"node1": variables}, accept="4.1.4", shortest=False)
-    assert found == {"upgrade_accept": "4.1.4", "stop_wait": "90"}
-
-
 ALL_BUT_LOST = {**SICK, "agreed": True, "can_lose": 0, "members": []}
 UNTRACED = {host: {**RUNS, "last_versions": {}} for host in TWO}
 
@@ -286,7 +271,7 @@ def test_the_first_obstacle_decides_what_is_advised(given: t.Any, commands: list
 
 
 def test_what_has_to_be_accepted_is_shown_with_the_refusal() -> None:
-    assert "ONE WAY" in str(check(*["4.0.3.0"] * 3)["lines"])
+    assert "ONE WAY" in str(check(*["4.0.3.0"] * 3).lines)
 
 
 @pytest.mark.parametrize(
@@ -297,7 +282,7 @@ def test_tls_does_not_change_with_an_unknown_version_or_during_a_rollback(
 ) -> None:
     gossip = {**HEALTHY, "members": members("23.10.6", "23.10.6", third), "quorum_size": 2, "cluster_size": 3}
     looks = {host: {**OPEN, "last_versions": {"x": "23.10.6"}} for host in HOSTS}
-    assert bool(refusals.check({**gossip, "master": None}, TODAY, looks, Asked(abandon=abandon))["hop"]) is stops
+    assert bool(refusals.check({**gossip, "master": None}, TODAY, looks, Asked(abandon=abandon)).hop) is stops
 
 
 def test_no_recovery_is_advised_if_any_problem_is_an_unknown_quorum() -> None:

@@ -3,15 +3,12 @@
 
 from __future__ import annotations
 
-import typing as t
-
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.turns import (
     format_restart_line,
     format_restart_table,
     list_write_loss_alarms,
-    plan_rolling_restart,
 )
 
 CALM = {
@@ -65,7 +62,7 @@ def test_the_table_has_each_turn_in_its_order_and_the_whole():
     assert second.startswith("node1 ")
     assert "were leader at the same time for 1.6 s: acknowledged writes of this time may be lost" in second
     assert {line.index("node1/database") for line in (first,)} == {head.index("leader then")}
-    assert last == "after the last restart, 5 s: nothing"
+    assert last == "In the 5 s after the last restart: the cluster was stable"
     assert whole.startswith("2 restarts in 90 s; whether clients could write was not measured")
 
 
@@ -80,7 +77,10 @@ def test_the_table_fits_the_terminal_with_the_names_of_a_cloud():
 def test_the_longest_time_without_quorum_is_that_of_any_turn_or_of_the_time_after():
     lost = {**CALM, "no_quorum_s": 1.25}
     for found, after in (([lost, CALM], CALM), ([CALM], {**CALM, "no_quorum_s": 1.25}), ([lost], lost)):
-        assert "; gossip showed no quorum for 1.2 s; whether" in format_restart_table(machines(node1=found), after)[-1]
+        assert (
+            "; gossip showed no quorum for over 1.2 s; whether"
+            in format_restart_table(machines(node1=found), after)[-1]
+        )
 
 
 def test_what_a_writer_has_felt_is_told_before_what_gossip_has_shown():
@@ -118,14 +118,8 @@ def test_no_name_is_cut_however_much_has_happened(name, domain):
     assert (row.split()[0], row.split()[5]) == (first, f"{second}/database")
 
 
-@pytest.mark.parametrize("facts", [{}, machines(node1=[{**CALM, "masters": []}])["node1"]])
-def test_no_host_is_taken_for_the_leader_if_none_was_seen(facts: t.Any) -> None:
-    found = plan_rolling_restart({"cluster_name": "orders"}, {"node1": facts}, "orders")
-    assert found == {"wanted": {"node1": []}, "master": "", "refusal": ""}
-
-
 def test_the_table_has_the_outage_and_the_exits_of_a_switchover():
     switchover = {**CALM, "elections": 2, "no_quorum_s": 48.0, "ended": ["node2/database"]}
     lines = format_restart_table(machines(node1=[{**CALM, "switchover": switchover}]), CALM)
     assert "a switchover with 2 elections and 48.0 s without a leader; node2/database exited" in lines[1]
-    assert "no quorum for 48.0 s" in lines[-1]
+    assert "no quorum for over 48.0 s" in lines[-1]

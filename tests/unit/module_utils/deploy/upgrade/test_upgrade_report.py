@@ -7,19 +7,27 @@ import re
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.filter.es_upgrade_plan import FilterModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import matrix, routes, support
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.briefing import Briefing
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import Assessment
-from tests.lab_site import ROOT
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.report import (
+    Way,
+    plan_upgrade_route,
+    plan_with_support,
+)
+from tests.support.lab_site import ROOT
 
-es_upgrade_plan = FilterModule().filters()["es_upgrade_plan"]
 HOSTS = ("node1", "node2", "node3")
 
 
 def planned(**variables):
-    made = plan({host: {"eventstore_int_ip": f"192.168.1.1{n}", **variables} for n, host in enumerate(HOSTS, 1)})
+    made = plan(
+        {
+            host: {"eventstore_version": "3.4.0", "eventstore_int_ip": f"192.168.1.1{n}", **variables}
+            for n, host in enumerate(HOSTS, 1)
+        }
+    )
     assert made["problems"] == []
     return made
 
@@ -42,9 +50,9 @@ def gossip(*versions, **changes):
 
 
 def text(facts, target, made=None):
-    result = es_upgrade_plan(facts, made or planned(), target)
-    assert result["problems"] == []
-    return " ".join(" ".join(result["lines"]).split())
+    result = plan_with_support(facts, made or planned(), target)
+    assert result.problems == ()
+    return " ".join(" ".join(result.lines).split())
 
 
 @pytest.fixture(autouse=True)
@@ -63,10 +71,11 @@ def test_a_known_defect_of_the_next_version_is_told_once():
 
 
 def test_a_hop_as_data():
-    (hop,) = es_upgrade_plan(gossip(*["3.9.3.0"] * 3), planned(), "3.9.4")["hops"]
+    (hop,) = plan_with_support(gossip(*["3.9.3.0"] * 3), planned(), "3.9.4").hops
     assert hop == {
         "from": "3.9.3",
         "to": "3.9.4",
+        "tls": "",
         "mode": "rolling",
         "nodes": ["node1/database", "node2/database", "node3/database"],
         "before": ["Back up the index of every node"],
@@ -158,12 +167,8 @@ def test_no_migration_is_recommended_where_it_saves_nothing(start, target):
 
 
 def test_nothing_to_do():
-    result = es_upgrade_plan(gossip(*["5.0.11.0"] * 3), planned(), "5.0.11")
-    assert result == {
-        "hops": [],
-        "lines": ["cluster1 runs 5.0.11 on every node; there is nothing to do"],
-        "problems": [],
-    }
+    result = plan_with_support(gossip(*["5.0.11.0"] * 3), planned(), "5.0.11")
+    assert result == Way(lines=["cluster1 runs 5.0.11 on every node; there is nothing to do"])
 
 
 def test_a_sick_cluster_is_told_before_the_first_hop():
@@ -198,9 +203,9 @@ def test_no_node_to_spare(size, quorum, told):
 
 
 def refusal(facts, target):
-    result = es_upgrade_plan(facts, planned(), target)
-    assert (result["hops"], result["lines"]) == ([], [])
-    return result["problems"]
+    result = plan_with_support(facts, planned(), str(target))
+    assert (result.hops, result.lines) == ((), ())
+    return list(result.problems)
 
 
 def test_refused_while_a_node_does_not_answer_with_what_is_known_of_it():
@@ -239,11 +244,11 @@ SERVICE = "es-cluster1"
 def test_what_does_not_run_has_the_version_that_it_ran_last(answers, stopped, start, expected):
     facts = gossip(*answers)
     silent = {host: versions for host, versions in zip(HOSTS, stopped) if versions is not None}
-    result = es_upgrade_plan(facts, planned(), "4.0.3", stopped=silent, start=start, shortest=True)
+    result = plan_upgrade_route(facts, planned(), "4.0.3", stopped=silent, start=start, shortest=True)
     if isinstance(expected, str):
-        assert expected in result["problems"][0]["text"]
+        assert expected in result.problems[0]["text"]
         return
-    hops = [(hop["from"], hop["to"], hop["nodes"]) for hop in result["hops"]]
+    hops = [(hop["from"], hop["to"], hop["nodes"]) for hop in result.hops]
     assert hops == ([(*expected[:2], [f"node{n}/database" for n in expected[2]])] if expected else [])
 
 
@@ -252,8 +257,8 @@ def test_without_managers_each_node_has_the_version_of_its_own_service():
     assert made["hosts"]["node1"]["nodes"][0]["service"] == "es-cluster1-database"
     facts = gossip("", "3.4.0.0", "3.4.0.0")
     for service, nodes in (("es-cluster1-database", 2), ("es-cluster1-other", 3)):
-        result = es_upgrade_plan(facts, made, "3.9.4", stopped={"node1": {service: "3.9.4"}})
-        assert [len(hop["nodes"]) for hop in result["hops"]] == [nodes]
+        result = plan_upgrade_route(facts, made, "3.9.4", stopped={"node1": {service: "3.9.4"}})
+        assert [len(hop["nodes"]) for hop in result.hops] == [nodes]
 
 
 def stranger(**changes):
@@ -266,7 +271,7 @@ def test_a_live_member_that_is_not_planned_counts_and_a_dead_one_does_not():
     facts["members"].append(stranger(is_alive=True))
     assert "version: 192.168.1.99:2112" in refusal(facts, "3.9.4")[0]["text"]
     facts["members"][-1] = stranger(is_alive=False)
-    assert es_upgrade_plan(facts, planned(), "3.9.4")["problems"] == []
+    assert plan_with_support(facts, planned(), "3.9.4").problems == ()
 
 
 def test_refused_without_any_member():
@@ -357,17 +362,17 @@ def test_a_value_that_only_a_later_version_refuses_is_named_before_the_hop():
 
 
 def test_a_hop_that_no_guide_has_is_marked_as_such():
-    shown = es_upgrade_plan(gossip(*["20.10.6.0"] * 3), of_22_10(), "23.10.6")["lines"]
+    shown = plan_with_support(gossip(*["20.10.6.0"] * 3), of_22_10(), "23.10.6").lines
     assert "Or in 1 upgrade, never all nodes down: 20.10.6 -> 23.10.6 (in no guide)" in " ".join(shown)
-    made = es_upgrade_plan(gossip(*["20.10.6.0"] * 3), of_22_10(), "23.10.6", shortest=True)
-    assert "note No guide covers this upgrade" in " ".join(" ".join(made["lines"]).split())
-    assert made["hops"][0]["measured"].startswith("20.10.6 -> 23.10.6")
+    made = plan_upgrade_route(gossip(*["20.10.6.0"] * 3), of_22_10(), "23.10.6", shortest=True)
+    assert "note No guide covers this upgrade" in " ".join(" ".join(made.lines).split())
+    assert made.hops[0]["measured"].startswith("20.10.6 -> 23.10.6")
 
 
 @pytest.mark.parametrize("target", ["3.9.4", "5.0.11", "26.0.0"])
 def test_lines_fit_beside_what_ansible_puts_before_them(target):
-    result = es_upgrade_plan(gossip(*["3.4.0"] * 3), planned(), target)
-    assert max(len(line) for line in result["lines"] if not re.fullmatch(" *`[^`]*`", line)) <= 72
+    result = plan_with_support(gossip(*["3.4.0"] * 3), planned(), target)
+    assert max(len(line) for line in result.lines if not re.fullmatch(" *`[^`]*`", line)) <= 72
 
 
 def test_a_removed_option_is_named_once():
@@ -392,8 +397,8 @@ def test_each_preparation_has_a_command_or_a_link():
 @pytest.mark.parametrize(("size", "has_outage"), [(1, True), (3, False)])
 def test_only_a_rolling_hop_without_a_spare_node_has_an_outage_to_confirm(size, has_outage):
     made = {**planned(), "cluster_size": size}
-    route = es_upgrade_plan(gossip(*["5.0.8"] * size), made, "5.0.11")
-    briefing = Briefing(made, route["hops"], route["overview"], Assessment("5.0.8", "5.0.11", [], [], []))
-    said = " ".join(briefing.format_lines(route["lines"]))
+    route = plan_with_support(gossip(*["5.0.8"] * size), made, "5.0.11")
+    briefing = Briefing(made, route.hops, route.overview, Assessment("5.0.8", "5.0.11", [], [], []))
+    said = " ".join(briefing.format_lines(route.lines))
     assert ("has an outage" in said, "never all nodes down" in said) == (has_outage, not has_outage)
     assert ("stop_cluster=cluster1" in briefing.list_next_steps()[-1]) == has_outage

@@ -25,7 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
     find_oldest_version,
     plan_route,
 )
-from tests.unknown_version import NEXT
+from tests.support.unknown_version import NEXT
 
 STATED = False
 INFERRED = True

@@ -9,7 +9,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import check_all_machines
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import routes
-from tests.advice import read_advice
+from tests.support.advice import read_advice
 
 
 def run(old: str, new: str) -> dict[str, str]:

@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import all_machines
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import refusals, way_back
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import Note
-from tests.advice import read_advice
+from tests.support.advice import read_advice
 
 OLD, NEW = "24.10.14", "26.0.3"
 VERSIONS = {"es1": OLD, "es2": NEW, "es3": NEW}
@@ -79,7 +79,7 @@ def test_a_pause_of_the_inventory_is_switched_off_by_both_ways_out(is_set: bool)
 
 def test_a_newer_patch_release_does_not_hide_the_way_back() -> None:
     looks = {host: {"running": [1]} for host in VERSIONS}
-    way = {"hops": [{"from": OLD, "to": NEW}, {"from": NEW, "to": "26.0.4"}], "problems": []}
+    way = refusals.Way([{"from": OLD, "to": NEW}, {"from": NEW, "to": "26.0.4"}])
     refusal = refusals.find_upgrade_refusal(make_gossip(), make_plan("26.0.4"), looks, refusals.Asked(), way)
     assert list_commands(refusal) == [
         [f"rolling_upgrade -e eventstore_version={NEW} -e upgrade_accept={NEW}"],

@@ -28,7 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from tests.doubles import logs
 from tests.doubles.database import TABLE, Database, back_up, complete, header, make_fault
 from tests.doubles.running_node import RunningNode
-from tests.kills import each_kill
+from tests.support.kills import each_kill
 
 CHUNK = "db/chunk-000001.000000"
 

@@ -21,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.integr
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import (
+    compatibility,
     mounts,
     node_backup,
     node_copy,
@@ -295,10 +296,10 @@ def test_only_a_running_node_of_a_version_with_archives_has_one(host: Host) -> N
 
 def test_a_backup_is_readable_by_its_version_and_by_those_it_can_be_upgraded_to() -> None:
     backup = backup_manifest.Backup("orders", "es1/database", "24.10.4", "1")
-    node_backup.require_readable(backup, "24.10.4")
-    node_backup.require_readable(backup, "25.0.1")
+    compatibility.require_readable(backup, "24.10.4")
+    compatibility.require_readable(backup, "25.0.1")
     with pytest.raises(ServiceError, match="may not start"):
-        node_backup.require_readable(backup, "5.0.11")
+        compatibility.require_readable(backup, "5.0.11")
 
 
 def test_an_interrupted_backup_is_resumed(host: Host) -> None:

@@ -28,8 +28,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import UNFINISHED, Store
 from tests.doubles.corruption import flip, point
 from tests.doubles.database import TABLE, Database, back_up
-from tests.kills import each_kill
-from tests.lab_site import ROOT
+from tests.support.kills import each_kill
+from tests.support.lab_site import ROOT
 from tests.unit.module_utils.database.listings import sort_listings
 
 

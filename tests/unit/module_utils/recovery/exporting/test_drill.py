@@ -25,13 +25,16 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, trial_start
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import drill, drill_node
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import repository_proof, results
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import (
+    backup_proof,
+    repository_proof,
+    results,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     expiry,
     rebuild,
     verification,
 )
-from ansible_collections.eventstore.cluster.plugins.modules.internal import es_backup_proof
 from es_manager import jobs
 from tests.doubles import logs
 
@@ -346,36 +349,43 @@ def test_a_job_that_always_fails_downloads_no_more_than_one_that_passes(
     assert "ansible-playbook" not in result["text"]
 
 
-def run_playbook(site: Site, **given: object) -> dict[str, t.Any]:
-    params = {name: spec.get("default") for name, spec in es_backup_proof.ARGUMENTS.items()}
-    params |= {"cluster": "orders", "executable": sys.executable, "version": "26.1.0", "options": {"Db": str(site.db)}}
-    params |= {"repository": site.bucket.settings, "drill": str(site.bucket.folder / "by-hand")}
-    return es_backup_proof.run({**params, **given}, check=False)
+def run_playbook(
+    site: Site, *, has_drill: bool = True, wanted: t.Any = None, **given: t.Any
+) -> repository_proof.Verified:
+    software = trial_start.Software(sys.executable, "26.1.0", {"Db": str(site.db)})
+    request = backup_proof.Request("orders", software, 900, data=str(site.db))._replace(**given)
+    drill_dir = str(site.bucket.folder / "by-hand") if has_drill else ""
+    return repository_proof.verify(request, site.bucket.settings, drill_dir=drill_dir, wanted=wanted, check=False)
 
 
 @pytest.mark.parametrize("error", [trial_start.Faulty("of the repository"), ServiceError("of the host")])
 def test_a_verification_ends_only_the_alarm_that_it_disproves(bucket: Bucket, site: Site, error: Exception) -> None:
-    def has_alarm_after(**given: object) -> bool:
-        run_playbook(site, **given)
+    def has_alarm_after(**given: t.Any) -> bool:
+        if "has_drilled" in given:  # another host
+            backup_proof.end_alarm(str(site.db), **given, check=False)
+        else:
+            run_playbook(site, **given)
         return bool(results.read_results(site.db)["proof"]["code"])
 
     with mock.patch.object(drill_node, "require_served", side_effect=error):
         run_job(site)
-    assert has_alarm_after(drill=None)
+    assert has_alarm_after(has_drill=False)
     assert has_alarm_after(backup=os.listdir(bucket.root / "backups")[0])
-    assert has_alarm_after(passed="files")
-    assert has_alarm_after(passed="drill") != isinstance(error, CorruptionError)
+    assert has_alarm_after(has_drilled=False)
+    assert has_alarm_after(has_drilled=True) != isinstance(error, CorruptionError)
     assert not has_alarm_after()
-    assert [run_playbook(site, **given)["passed"] for given in ({}, {"drill": None})] == ["drill", "files"]
+    for has_drill in (True, False):
+        verified = run_playbook(site, has_drill=has_drill)
+        assert (verified.is_whole, verified.has_drilled) == (True, has_drill)
 
 
 def test_the_playbook_works_before_an_upgrade_and_warns_of_another_passphrase(bucket: Bucket, site: Site) -> None:
     (bucket.folder / "26.1.0").mkdir()
     (bucket.folder / "26.1.0/kurrentd").touch()
     stored, typed = bucket.open().rclone.settings, "mistyped"
-    planned = {"executable": f"{bucket.folder}/26.2.0/kurrentd", "version": "26.2.0"}
-    assert "warnings" not in run_playbook(site, settings=stored.to_text(), **planned)
-    (warning,) = run_playbook(site, settings=dataclasses.replace(stored, passphrase=typed).to_text())["warnings"]
+    planned = trial_start.Software(f"{bucket.folder}/26.2.0/kurrentd", "26.2.0")
+    assert not run_playbook(site, wanted=stored, software=planned).warnings
+    (warning,) = run_playbook(site, wanted=dataclasses.replace(stored, passphrase=typed)).warnings
     assert ("eventstore_backup_passphrase" in warning, typed in warning) == (True, False)
 
 

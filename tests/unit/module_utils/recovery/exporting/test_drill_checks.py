@@ -27,9 +27,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.re
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import mounts, trial_start
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import drill, drill_node
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import repository_proof, results
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import (
+    backup_proof,
+    repository_proof,
+    results,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import verification
-from ansible_collections.eventstore.cluster.plugins.modules.internal import es_backup_proof
 from tests.doubles.shared_repository import Bucket, Site
 from tests.unit.module_utils.recovery.exporting.test_drill import run_playbook, set_up, verify
 
@@ -92,7 +95,7 @@ def test_the_outcome_reaches_the_playbook_and_status(site: Site, monkeypatch) ->
     monkeypatch.setattr(drill.index_rewind, "read_reach", lambda _index: 1)
     monkeypatch.setattr(drill_node, "require_indexed", lambda _node, _events: 3)
     result = run_playbook(site)
-    assert (result["warnings"], "read 3 older events" in result["msg"]) == (["slow"], True)
+    assert (result.warnings, "read 3 older events" in result.summary) == (["slow"], True)
     assert results.read_last(str(site.db))["drill"]["restore_s"] >= 12_000
     assert min(estimate.call_args.args[3]) > 0
 
@@ -111,17 +114,17 @@ def test_a_repository_that_a_restore_would_refuse_does_not_pass(bucket: Bucket, 
 
 def test_neither_a_dry_run_nor_an_empty_repository_ends_an_alarm(bucket: Bucket, site: Site) -> None:
     results.note_failure(str(site.db), "proof", results.Failure("failed", "", is_shared=True))
-    es_backup_proof.run({"passed": "drill", "options": {"Db": str(site.db)}}, check=True)
+    backup_proof.end_alarm(str(site.db), has_drilled=True, check=True)
     for name in ("backups", "objects"):
         shutil.rmtree(bucket.root / name)
-    assert "passed" not in run_playbook(site)
+    assert not run_playbook(site).is_whole
     assert results.read_results(site.db)["proof"]["code"]
 
 
 @pytest.mark.parametrize("change", [{"location": "/elsewhere"}, {"remotes": {"store": {"type": "s3"}}}])
 def test_an_inventory_with_other_storage_causes_a_warning(bucket: Bucket, change: t.Any) -> None:
     wanted = dataclasses.replace(bucket.open().rclone.settings, **change)
-    assert es_backup_proof._warn_of_other_settings({"settings": wanted.to_text(), "repository": bucket.settings})
+    assert repository_proof._warn_of_other_settings(wanted, bucket.settings)
 
 
 def test_a_local_backup_of_an_unmanaged_node_is_verified_before_an_upgrade(
@@ -133,12 +136,9 @@ def test_a_local_backup_of_an_unmanaged_node_is_verified_before_an_upgrade(
     (bucket.folder / "26.1.0").mkdir()
     (path,) = bucket.folder.glob("tmp*/orders")
     with mock.patch.object(trial_start, "verify_backup", return_value="") as start:
-        run_playbook(
-            site,
-            repository=None,
-            path=str(path.parent),
-            executable=f"{bucket.folder}/26.2.0/kurrentd",
-            version="26.2.0",
+        planned = trial_start.Software(f"{bucket.folder}/26.2.0/kurrentd", "26.2.0")
+        backup_proof.verify(
+            backup_proof.Request("orders", planned, 1, data=str(site.db)), str(path.parent), check=False
         )
     assert (start.call_args.args[1].version, list(results.read_last(str(site.db)))) == ("26.1.0", ["verified"])
 

@@ -22,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.export
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import manifest, verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_task
 from tests.doubles import directory_rclone
+from tests.doubles.cuts import run_export
 
 if t.TYPE_CHECKING:
     from tests.doubles.shared_repository import Bucket, Site
@@ -41,7 +42,7 @@ def run(bucket: Bucket, *, check: bool = False, **given: object) -> str:
     params = {"cluster": "orders", "dest": str(bucket.folder / "copy"), "backup": "latest", "until": None, "owner": ""}
     params |= {"repository": str(bucket.folder / "none"), "settings": Path(bucket.settings).read_text(), "as_of": ""}
     params |= {"location": str(bucket.root.parent), "path": str(bucket.folder / "backups"), "data": []}
-    return "\n".join(export.run({**params, **given}, check=check)["lines"])
+    return "\n".join(run_export({**params, **given}, check=check))
 
 
 def read_events(bucket: Bucket) -> str:

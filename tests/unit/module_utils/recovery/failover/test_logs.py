@@ -10,11 +10,13 @@ import shutil
 import struct
 import subprocess
 import typing as t
+from dataclasses import replace
 from pathlib import Path
 from unittest import mock
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import dry_runs
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     ConfigError,
     EventStoreError,
@@ -32,13 +34,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.re
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import inspection
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover import failback, logs, messages
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover import logs as promotion
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import losses
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import describe_kept
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
-from tests.advice import read_advice
 from tests.doubles import logs as log_doubles
 from tests.doubles.logs import Writer
+from tests.support.advice import read_advice
 
 # ----------------------------------------------------------------------------------------------------------------------
 # What playbook promote does to a log of a real 26.1.0: read it, mark it, put it aside, and count what only it has.
@@ -48,18 +49,21 @@ REAL = log_doubles.unpack("26.1.0")
 
 
 @pytest.fixture
-def held_node(tmp_path: Path) -> dict[str, t.Any]:
-    """The arguments for a held node of the old site, whose log goes on where that of the new site ends."""
+def held_node(tmp_path: Path) -> logs.HeldNode:
+    """A held node of the old site, whose log goes on where that of the new site ends."""
     db, config = shutil.copytree(REAL / "after/db", tmp_path / "db"), tmp_path / "database.yaml"
     config.touch()
     history_marker.note_directory(str(config), str(db))
     holds.acquire(str(config), "promote", OWNER)
-    kept = promotion.survey(str(config), str(REAL / "before/db"))["kept"]
-    return {"config": str(config), "data": str(db), "index": None, "hold_owner": OWNER, "kept": kept}
+    return logs.HeldNode(str(config), str(db), None, OWNER)
 
 
-def run(node: t.Any, state: str, *, check: bool = False, **given: t.Any) -> t.Any:
-    return promotion.run({**node, "state": state, "version": "26.1.0", "is_aside": False, **given}, check=check)
+def survey(node: logs.HeldNode) -> logs.LogFacts:
+    return logs.observe(node.config, node.db).log
+
+
+def compare(db: object, kept: t.Any, *, is_aside: bool) -> t.Any:
+    return logs.compare(str(db), kept, is_aside=is_aside)
 
 
 def read_files(directory: Path) -> dict[str, bytes]:
@@ -71,54 +75,53 @@ def list_events(copy: str) -> list[str]:
 
 
 def test_a_mark_changes_only_the_history_and_the_proposal(held_node: t.Any) -> None:
-    before = read_files(Path(held_node["data"]))
-    run(held_node, "marked", history="promotion-9@20261218T140500Z", proposal=1003)
-    after = read_files(Path(held_node["data"]))
+    before = read_files(Path(held_node.db))
+    logs.mark(held_node, "promotion-9@20261218T140500Z", "26.1.0", 1003)
+    after = read_files(Path(held_node.db))
     assert after.pop("log-history").split()[1] == b"promotion-9@20261218T140500Z"
     assert after == {**before, "proposal.chk": struct.pack("<q", 1003)}
-    assert history_marker.read(held_node["config"], held_node["data"]).is_vouched_for
+    assert history_marker.read(held_node.config, held_node.db).is_vouched_for
 
 
-@pytest.mark.parametrize("state", ["marked", "aside"])
-def test_nothing_is_touched_in_check_mode_or_after_someone_has_released_the_hold(held_node: t.Any, state: str) -> None:
-    before = read_files(Path(held_node["data"]))
-    assert run(held_node, state, check=True)["changed"]
-    holds.release(held_node["config"])
+@pytest.mark.parametrize(
+    ("change", "arguments"),
+    [(logs.mark, ("x", "26.1.0", 1)), (logs.put_aside, ()), (logs.rewind, ({}, "x", "26.1.0")), (logs.release, ())],
+)
+def test_nothing_is_touched_in_check_mode_or_after_someone_has_released_the_hold(
+    held_node: t.Any, change: t.Any, arguments: tuple[object, ...]
+) -> None:
+    before = read_files(Path(held_node.db))
+    with pytest.raises(TypeError, match="a dry run cannot call"):
+        dry_runs.adapt_keywords(change, {})
+    holds.release(held_node.config)
     with pytest.raises(ServiceError, match="hold-lost"):
-        run(held_node, state, history="x", proposal=1)
-    assert read_files(Path(held_node["data"])) == before
+        change(held_node, *arguments)
+    assert read_files(Path(held_node.db)) == before
 
 
 def test_the_advised_export_has_exactly_the_events_that_were_counted(held_node: t.Any) -> None:
     only_old = list_events("after")[len(list_events("before")) :]
-    counted = run(held_node, "compared")["own"]
-    run(held_node, "aside")
-    shutil.copytree(REAL / "before/db", held_node["data"], dirs_exist_ok=True)  # it has copied the new site's log
-    own = run(held_node, "compared", is_aside=True)["own"]
+    kept = logs.survey(held_node.config, str(REAL / "before/db"))["kept"]
+    counted = compare(held_node.db, kept, is_aside=False)
+    logs.put_aside(held_node)
+    shutil.copytree(REAL / "before/db", held_node.db, dirs_exist_ok=True)  # it has copied the new site's log
+    own = compare(held_node.db, kept, is_aside=True)
     assert counted["loss"] == own["loss"]
     lines = messages.format_own_events({"es2": {**own, "rank": [0, 1], "aside": "a-shorter-one"}, "es1": own})
     assert lines[0].startswith(f"Only the old site has {len(only_old):,} events")
     (advice,) = read_advice("\n".join(lines))
     given = dict(word.split("=") for word in advice.commands[0].arguments if "=" in word)
-    unset = dict.fromkeys(("backup", "until", "stream"))
-    asked = {
-        "cluster": "orders",
-        "path": held_node["data"],
-        "data": [held_node["data"]],
-        "export_from": 0,
-        **unset,
-        **given,
-    }
-    page = inspection.unpack_page(inspection.inspect(asked)["page"])
+    asked = inspection.Request("orders", held_node.db, [held_node.db], aside=given["aside"], since=given["since"])
+    page = inspection.read_page(asked, 0).unpack()
     assert [json.loads(line)["id"] for line in b"".join(page).splitlines()] == only_old
     with pytest.raises(ConfigError, match="expected a name such as"):
-        inspection.inspect({**asked, "aside": "../db"})
+        inspection.inspect(asked._replace(aside="../db"))
     with pytest.raises(ServiceError, match=f"This host has {own['aside']}"):
-        inspection.inspect({**asked, "aside": "before-restore-20200101T000000Z"})
+        inspection.inspect(asked._replace(aside="before-restore-20200101T000000Z"))
 
 
 def test_data_that_a_killed_run_has_half_moved_come_together(held_node: t.Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    db, before = Path(held_node["data"]), read_files(Path(held_node["data"]))
+    db, before = Path(held_node.db), read_files(Path(held_node.db))
     move_all = LOCAL.move_all
 
     def move_some(source: Path, target: Path, names: list[str]) -> None:
@@ -127,28 +130,28 @@ def test_data_that_a_killed_run_has_half_moved_come_together(held_node: t.Any, m
 
     with monkeypatch.context() as patched:
         patched.setattr(LOCAL, "move_all", move_some)
-        patched.setattr(promotion.move_aside, "now", lambda: "20261218T140500Z")
+        patched.setattr(move_aside, "now", lambda: "20261218T140500Z")
         with pytest.raises(KeyboardInterrupt):
-            run(held_node, "aside")
-    assert run(held_node, "seen")["log"]["is_half_aside"]
-    assert run(held_node, "aside")["changed"]
+            logs.put_aside(held_node)
+    assert survey(held_node)["is_half_aside"]
+    assert logs.put_aside(held_node)
     assert (read_files(db), read_files(db / "before-restore-20261218T140500Z")) == ({}, before)
-    assert not run(held_node, "aside")["changed"]
-    assert not Path(f"{held_node['config']}.data").exists()
+    assert not logs.put_aside(held_node)
+    assert not Path(f"{held_node.config}.data").exists()
 
 
 def test_a_log_that_ends_in_zeros_is_corrupt_and_keeps_its_rank(held_node: t.Any) -> None:
-    intact = run(held_node, "seen")["log"]
-    Path(held_node["data"], "writer.chk").write_bytes(struct.pack("<q", intact["end"] + 20))
-    torn = run(held_node, "seen")["log"]
+    intact = survey(held_node)
+    Path(held_node.db, "writer.chk").write_bytes(struct.pack("<q", intact["end"] + 20))
+    torn = survey(held_node)
     assert (intact["corruption"], bool(torn["corruption"])) == ([], True)
     assert torn["epoch_number"] == intact["epoch_number"]
 
 
 @pytest.mark.parametrize("content", [b"", bytes(8)])
 def test_a_log_whose_writer_checkpoint_is_lost_is_corrupt_and_not_empty(held_node: t.Any, content: bytes) -> None:
-    Path(held_node["data"], "writer.chk").write_bytes(content)
-    assert run(held_node, "seen")["log"]["corruption"]
+    Path(held_node.db, "writer.chk").write_bytes(content)
+    assert survey(held_node)["corruption"]
 
 
 # ----------------------------------------------------------------------------------------------------------------------
@@ -175,29 +178,33 @@ class Node:
         self.kept = logs.survey(self.config, str(self.leader))["kept"]
         history_marker.note_directory(self.config, str(self.db))
         holds.acquire(self.config, "promote", "me")
+        self.held = logs.HeldNode(self.config, str(self.db), None, "me")
 
-    def run(self, state: str, **given: t.Any) -> t.Any:
-        usual = {"config": self.config, "data": str(self.db), "index": None, "version": "26.1.0", "hold_owner": "me"}
-        return logs.run({**usual, "history": self.history, "kept": self.kept, "state": state, **given}, check=False)
+    def mark(self, proposal: int | None) -> None:
+        logs.mark(self.held, self.history, "26.1.0", proposal)
+
+    def rewind(self) -> str | None:
+        assert self.kept
+        return logs.rewind(self.held, self.kept, self.history, "26.1.0")
 
     def survey(self) -> logs.LogFacts:
         return logs.survey(self.config, str(self.db))
 
     def put_aside(self) -> Path:
-        self.run("aside")
+        logs.put_aside(self.held)
         (aside,) = self.db.glob("before-restore-*")
         return aside
 
     def interrupt_rewind(self) -> None:
         """Stop a rewind when all files have arrived, but have no history marker yet."""
         with mock.patch.object(history_marker, "record", side_effect=SystemExit), pytest.raises(SystemExit):
-            self.run("rewound")
+            self.rewind()
 
     def set_checkpoint(self, name: str, position: int) -> None:
         (self.db / f"{name}.chk").write_bytes(checkpoints.encode(position))
 
     def find_compared(self) -> str:
-        return str(self.run("compared", is_aside=True)["own"]["aside"])
+        return str(compare(self.db, self.kept, is_aside=True)["aside"])
 
 
 @pytest.fixture
@@ -212,8 +219,8 @@ def test_a_node_without_a_directory_has_no_log(node: Node) -> None:
     shutil.rmtree(node.db)
     seen = node.survey()
     assert (seen["end"], seen["corruption"], seen["aside_history"], seen["is_half_aside"]) == (0, [], "", False)
-    assert node.run("compared", is_aside=False)["own"] is None
-    assert [node.run("aside")["changed"] for _run in (1, 2)] == [True, False]
+    assert compare(node.db, node.kept, is_aside=False) is None
+    assert [logs.put_aside(node.held) for _run in (1, 2)] == [True, False]
     assert history_marker.read_directory(node.config) is None
 
 
@@ -235,15 +242,15 @@ def test_a_log_without_an_epoch_is_ranked_by_its_checkpoints(node: Node) -> None
 
 
 def test_the_proposal_is_read_and_is_written_only_where_the_server_has_one(node: Node) -> None:
-    node.run("marked", proposal=1000)
+    node.mark(proposal=1000)
     assert (node.survey()["proposal"], node.survey()["aside_history"]) == (0, "")
     node.set_checkpoint("proposal", 17)
-    node.run("marked", proposal=None)
+    node.mark(proposal=None)
     assert node.survey()["proposal"] == 17
 
 
 def test_the_data_of_an_undeployed_node_can_be_marked(tmp_path: Path, node: Node) -> None:
-    node.run("marked", proposal=None, config=str(tmp_path / "etc/node.yaml"), hold_owner=None)
+    logs.mark(replace(node.held, config=str(tmp_path / "etc/node.yaml"), hold_owner=""), node.history, "26.1.0")
     assert node.survey()["history"] == node.history
     assert not (tmp_path / "etc").exists()
 
@@ -255,7 +262,7 @@ def test_the_data_of_a_running_node_are_not_marked(node: Node, monkeypatch: pyte
     ):
         monkeypatch.setattr(procfs, "all_pids", lambda: [server.pid])
         with pytest.raises(EventStoreError, match="is used by process"):
-            node.run("marked", proposal=1000)
+            node.mark(proposal=1000)
     assert node.survey()["history"] == "original"
 
 
@@ -268,7 +275,7 @@ def test_an_index_on_another_disk_is_set_aside_with_the_log(tmp_path: Path, node
     index = tmp_path / "fast"
     index.mkdir()
     (index / "indexmap").touch()
-    node.run("aside", index=str(index))
+    logs.put_aside(replace(node.held, index=str(index)))
     assert [path.parent.name for path in index.rglob("indexmap")] == [node.survey()["aside"]]
 
 
@@ -318,27 +325,27 @@ def test_a_node_with_the_files_of_a_failed_rewind_is_not_reported_as_empty(node:
     node.put_aside()
     node.interrupt_rewind()
     with pytest.raises(EventStoreError, match="without data"):
-        node.run("rewound")
+        node.rewind()
 
 
 def test_a_rewound_node_does_not_keep_the_proposal_of_the_old_site(node: Node) -> None:
     node.set_checkpoint("proposal", 5000)
     node.put_aside()
-    assert node.run("rewound")["changed"]
+    assert node.rewind() is None
     assert node.survey()["proposal"] <= 0
 
 
 def test_the_live_log_is_compared_until_it_is_set_aside(node: Node) -> None:
-    assert node.run("compared", is_aside=True)["own"] is None
+    assert compare(node.db, node.kept, is_aside=True) is None
     node.ancestor.close().rename(node.db / EARLIER)
-    live = node.run("compared", is_aside=False)["own"]
+    live = compare(node.db, node.kept, is_aside=False)
     assert (live["aside"], live["loss"]["dropped"]["events"]) == ("", 1)
-    node.run("aside")
-    assert node.run("compared", is_aside=False)["own"]["loss"] == live["loss"]
+    logs.put_aside(node.held)
+    assert compare(node.db, node.kept, is_aside=False)["loss"] == live["loss"]
 
 
 def test_the_loss_is_unknown_if_the_log_of_the_leader_is_unreadable(node: Node) -> None:
-    loss = node.run("compared", is_aside=False, kept=None)["own"]["loss"]
+    loss = compare(node.db, None, is_aside=False)["loss"]
     assert (loss["dropped"], bool(loss["unknown"])) == (None, True)
 
 
@@ -408,9 +415,9 @@ def test_a_gap_that_both_logs_have_is_shared(tmp_path: Path) -> None:
 def test_a_returning_node_ends_where_the_leader_can_go_on(tmp_path: Path, room: int, old_event_bytes: int) -> None:
     old, new, position = fork(tmp_path, room=room, old_event_bytes=old_event_bytes)
     kept, db = describe_kept(Log(new.close()), new.position), old.close()
-    given = {"config": f"{db.parent}/node.yaml", "data": str(db), "index": None, "version": "26.1.0", "hold_owner": ""}
-    logs.run({**given, "state": "aside"}, check=False)
-    logs.run({**given, "state": "rewound", "history": "promotion-1@20261218T140500Z", "kept": kept}, check=False)
+    node = logs.HeldNode(f"{db.parent}/node.yaml", str(db), None, "")
+    logs.put_aside(node)
+    logs.rewind(node, kept, "promotion-1@20261218T140500Z", "26.1.0")
     assert Log(db).end <= position
     assert {event.stream for event in Log(db).read_events()} == {b"both"}
     assert (db / "chunk-000000.000000").stat().st_nlink == 1  # the node is going to write to it

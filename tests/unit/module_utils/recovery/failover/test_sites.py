@@ -12,7 +12,12 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover import steps
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.logs import compare, run, survey
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.logs import (
+    HeldNode,
+    compare,
+    put_aside,
+    survey,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.nodes import Node
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.sites import divide, list_returned
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.steps import plan_fork
@@ -158,8 +163,7 @@ def test_names_order_old_data_and_promotions_where_logs_are_unreadable(tmp_path:
     assert history.endswith("@20990101T000001Z")
     old = logs.Writer(tmp_path / "db")
     old.elect()
-    given = {"config": str(tmp_path / "config"), "data": str(old.close()), "index": None, "hold_owner": ""}
-    run({**given, "state": "aside", "history": history}, check=False)
+    put_aside(HeldNode(str(tmp_path / "config"), str(old.close()), None, ""), history)
     assert [path.name for path in old.directory.iterdir()] == ["before-restore-20990101T000002Z"]
 
 

@@ -9,9 +9,9 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.importing import foreign_copy
-from tests.simulation import formats, reader
-from tests.simulation.formats import CHUNK_BYTES
-from tests.simulation.reader import COMMITTED, DATA, ENDS
+from tests.faults.simulation import formats, reader
+from tests.faults.simulation.formats import CHUNK_BYTES
+from tests.faults.simulation.reader import COMMITTED, DATA, ENDS
 
 # All records have this size, and the tables count positions in records: the chunks begin at 0, 4 and 8.
 RECORD = CHUNK_BYTES // 4

@@ -49,8 +49,8 @@ from tests.doubles.imports import import_copy, read_tree, unpack
 from tests.doubles.live_copies import LiveNode
 from tests.doubles.logs import NOON, Writer
 from tests.doubles.memory_storage import add_backup, connect, list_broken_backups, locate, make_manifest
-from tests.simulation import reader
-from tests.simulation.node import OLD, RECENT, write_in_place
+from tests.faults.simulation import reader
+from tests.faults.simulation.node import OLD, RECENT, write_in_place
 
 CHUNKS_FIRST, SCAVENGED = "chunks-before-checkpoints", "checkpoints-before-a-scavenge"
 
@@ -64,8 +64,8 @@ def flip_byte(path: Path, offset: int) -> None:
     write_in_place(str(path), bytes([path.read_bytes()[offset] ^ 1]), offset)
 
 
-def read_backup(result: t.Mapping[str, t.Any]) -> reader.Database:
-    return reader.read_database(f"{result['directory']}/db", f"{result['directory']}/index")
+def read_backup(result: imported_backup.Imported) -> reader.Database:
+    return reader.read_database(f"{result.directory}/db", f"{result.directory}/index")
 
 
 def refuse(source: Path, backups: Path) -> str:
@@ -100,16 +100,16 @@ def test_a_real_copy_gives_what_the_live_server_had(tmp_path: Path, backups: Pat
     expected = unpack(name, tmp_path / "snapshot")
     result = import_copy(tmp_path / "snapshot", backups)
     found = read_backup(result)
-    assert (found.end, result["position"], found.tables) == (expected["end"], expected["end"], [])
+    assert (found.end, result.position, found.tables) == (expected["end"], expected["end"], [])
     streams = reader.read_streams(found.records)
     visible = {stream: list(streams[stream.encode()].visible) for stream in expected["visible_numbers_by_stream"]}
     assert visible == expected["visible_numbers_by_stream"]
     events = [event for event in reader.list_events(found.records) if event.stream != b"$epoch-information"]
     listed = [[it.position, it.stream.decode(), it.number, str(uuid.UUID(bytes_le=it.id))] for it in events]
     assert listed == expected["events"]
-    assert result["database"] == json.loads(found.epochs[0].data)["epochId"]
-    assert not os.listdir(f"{result['directory']}/index")
-    backup = backup_manifest.load(Path(result["directory"]))
+    assert result.database == json.loads(found.epochs[0].data)["epochId"]
+    assert not os.listdir(f"{result.directory}/index")
+    backup = backup_manifest.load(Path(result.directory))
     assert node_copy.require_sound(backup) == []
     assert blueprint.describe_backup(backup).position == expected["end"]
 
@@ -126,20 +126,20 @@ def test_a_dry_run_and_a_second_run_report_the_same_and_write_nothing(tmp_path: 
     planned = import_copy(source, backups, check=True)
     assert not backups.exists()
     assert import_copy(source, backups) == planned
-    assert (planned["changed"], planned["cut"], planned["rebuild_seconds"]) == (True, 14065 - 12896, 1)
-    assert "the end of chunk-000001.000000" in planned["warnings"][0]
+    assert (planned.is_changed, planned.cut, planned.rebuild_seconds) == (True, 14065 - 12896, 1)
+    assert "the end of chunk-000001.000000" in planned.warnings[0]
     stored = read_tree(backups)
     for check in (True, False):
-        assert import_copy(source, backups, check=check) == {**planned, "changed": False}
+        assert import_copy(source, backups, check=check) == planned._replace(is_changed=False)
     assert (read_tree(source), read_tree(backups)) == (before, stored)
     lines = imported_backup.format_result(planned, check=True)
-    assert lines[-1] == f"it would be imported as backup {planned['backup']}"
-    assert planned["last_event"] in lines[1]
+    assert lines[-1] == f"it would be imported as backup {planned.backup}"
+    assert planned.last_event in lines[1]
 
 
 def test_the_stored_form_of_an_import_stays_the_same(tmp_path: Path, backups: Path) -> None:
     unpack(CHUNKS_FIRST, tmp_path / "snapshot")
-    made = Path(import_copy(tmp_path / "snapshot", backups)["directory"])
+    made = Path(import_copy(tmp_path / "snapshot", backups).directory)
     stored = Path(__file__).parents[3] / "fixtures" / "copies" / f"{CHUNKS_FIRST}.backup.json"
     sample = backup_manifest.read(stored.read_bytes())
     sample.path = made
@@ -151,7 +151,7 @@ def test_several_databases_are_listed_but_not_those_inside_one(live: LiveNode, t
     source = tmp_path / "snapshot"
     shutil.copytree(live.db, source / "a" / "db")
     shutil.copytree(live.db, source / "a" / "db" / "before-restore-20261218T201501Z")
-    assert import_copy(source, backups, check=True)["source"] == str(source / "a" / "db")
+    assert import_copy(source, backups, check=True).source == str(source / "a" / "db")
     shutil.copytree(live.db, source / "b")
     error = refuse(source, backups)
     assert f"import_path={source}/a/db`" in error
@@ -226,15 +226,15 @@ def test_a_copy_without_its_newest_chunk_is_imported_with_a_warning(live: LiveNo
     active = live.node.data.chunks[-1]
     (live.db / active.name).unlink()
     result = import_copy(live.db, backups)
-    assert (read_backup(result).end, result["cut"]) == (active.start, live.node.data.end - active.start)
-    assert f"It lacks {active.name}" in result["warnings"][0]
+    assert (read_backup(result).end, result.cut) == (active.start, live.node.data.end - active.start)
+    assert f"It lacks {active.name}" in result.warnings[0]
 
 
 def test_a_partial_copy_of_a_new_version_gives_way_to_the_old_one(live: LiveNode, backups: Path) -> None:
     (live.db / "chunk-000001.000001").write_bytes((live.db / "chunk-000001.000000").read_bytes()[:700])
     (live.db / f"{uuid.uuid4()}.scavenge.tmp").write_bytes(b"x")
     result = import_copy(live.db, backups)
-    assert (read_backup(result).records, result["warnings"]) == (live.node.data.records, [])
+    assert (read_backup(result).records, result.warnings) == (live.node.data.records, [])
 
 
 @pytest.mark.parametrize("name", ["writer", "chaser", "epoch", "truncate", "proposal"])
@@ -242,15 +242,15 @@ def test_an_empty_checkpoint_is_made_again(live: LiveNode, backups: Path, name: 
     (live.db / f"{name}.chk").write_bytes(b"")
     result = import_copy(live.db, backups)
     assert read_backup(result).records == live.node.data.records
-    assert len(result["warnings"]) == (name == "writer")
-    assert reader.read_checkpoint(f"{result['directory']}/db", "proposal") == live.node.data.epochs[-1].number
+    assert len(result.warnings) == (name == "writer")
+    assert reader.read_checkpoint(f"{result.directory}/db", "proposal") == live.node.data.epochs[-1].number
 
 
 def test_records_beyond_an_older_writer_checkpoint_count_as_cut(live: LiveNode, backups: Path) -> None:
     active = live.node.data.chunks[-1]
     set_checkpoint(live.db, "writer", live.node.data.chunks[1].start)
     result = import_copy(live.db, backups)
-    assert (read_backup(result).end, result["cut"]) == (active.start, live.node.data.end - active.start)
+    assert (read_backup(result).end, result.cut) == (active.start, live.node.data.end - active.start)
 
 
 def test_a_pending_truncation_limits_the_log(live: LiveNode, backups: Path) -> None:
@@ -261,7 +261,7 @@ def test_a_pending_truncation_limits_the_log(live: LiveNode, backups: Path) -> N
     set_checkpoint(live.db, "truncate", end.position)
     result = import_copy(live.db, backups)
     assert read_backup(result).end == end.position
-    assert "truncate.chk discards" in result["warnings"][0]
+    assert "truncate.chk discards" in result.warnings[0]
 
 
 def test_a_batch_that_spans_chunks_is_cut_in_the_chunk_where_it_begins(tmp_path: Path, backups: Path) -> None:
@@ -300,14 +300,14 @@ def test_a_full_disk_is_refused(live: LiveNode, backups: Path, monkeypatch: pyte
 
 
 def test_a_damaged_import_is_replaced_only_by_an_intact_one(live: LiveNode, backups: Path) -> None:
-    made = Path(import_copy(live.db, backups)["directory"])
+    made = Path(import_copy(live.db, backups).directory)
     store.Store.around(made).note_failure(made.name, ["db/chunk-000001.000000"])
     flip_byte(live.db / "chunk-000000.000000", 20)
     with pytest.raises(EventStoreError, match="corrupt"):
         import_copy(live.db, backups)
     assert (made / "backup.json").exists()
     flip_byte(live.db / "chunk-000000.000000", 20)
-    assert import_copy(live.db, backups)["changed"]
+    assert import_copy(live.db, backups).is_changed
     assert not store.Store.around(made).noted(made.name, store.FAILED)
     (made / "db" / "chunk-000001.000000").unlink()
     assert read_backup(import_copy(live.db, backups)).records == live.node.data.records
@@ -315,7 +315,7 @@ def test_a_damaged_import_is_replaced_only_by_an_intact_one(live: LiveNode, back
 
 def test_the_history_and_the_version_come_from_the_marker(live: LiveNode, backups: Path) -> None:
     (live.db / "log-history").write_text(f"{'0' * 32} 20261218T201501Z-restore 24.10.14\n")
-    backup = backup_manifest.load(Path(import_copy(live.db, backups)["directory"]))
+    backup = backup_manifest.load(Path(import_copy(live.db, backups).directory))
     assert (backup.history, backup.version) == ("20261218T201501Z-restore", "24.10.14")
 
 
@@ -324,7 +324,7 @@ def test_the_files_get_the_owner_of_the_node(live: LiveNode, tmp_path: Path, bac
     (tmp_path / "data").mkdir()
     os.chown(tmp_path / "data", 1234, 1235)
     (live.db / "chunk-000000.000000").chmod(0o4777)
-    made = Path(import_copy(live.db, backups, data=str(tmp_path / "data"))["directory"])
+    made = Path(import_copy(live.db, backups, data=str(tmp_path / "data")).directory)
     found = {(status.st_uid, status.st_gid, status.st_mode & 0o7777) for status in map(os.stat, made.glob("db/*"))}
     assert found == {(1234, 1235, 0o640)}
 
@@ -341,18 +341,18 @@ def small(tmp_path: Path) -> logs.Writer:
 
 def test_a_later_copy_is_imported_beside_the_earlier_one(small: logs.Writer, backups: Path) -> None:
     first = import_copy(small.directory, backups)
-    assert (first["size"], bool(first["last_event"])) == (128 + small.position, True)
+    assert (first.size, bool(first.last_event)) == (128 + small.position, True)
     small.write(b"orders", 1)
     set_checkpoint(small.close(), "proposal", 7)
     second = import_copy(small.directory, backups)
-    assert sorted(os.listdir(backups / "orders")) == [first["backup"], second["backup"]]
-    assert reader.read_checkpoint(f"{second['directory']}/db", "proposal") == 7
+    assert sorted(os.listdir(backups / "orders")) == [first.backup, second.backup]
+    assert reader.read_checkpoint(f"{second.directory}/db", "proposal") == 7
 
 
 def test_the_size_of_an_import_counts_a_complete_last_chunk_whole(live: LiveNode, backups: Path) -> None:
     (live.db / live.node.data.chunks[-1].name).unlink()
     size = sum(path.stat().st_size for path in live.db.glob("chunk-*"))
-    assert import_copy(live.db, backups, check=True)["size"] == size
+    assert import_copy(live.db, backups, check=True).size == size
 
 
 def test_a_finished_import_needs_no_space_in_a_dry_run(
@@ -360,7 +360,7 @@ def test_a_finished_import_needs_no_space_in_a_dry_run(
 ) -> None:
     import_copy(small.directory, backups)
     monkeypatch.setattr(node_copy, "RESERVE_BYTES", 2**70)
-    assert not import_copy(small.directory, backups, check=True)["changed"]
+    assert not import_copy(small.directory, backups, check=True).is_changed
 
 
 def test_nothing_is_imported_below_a_missing_disk(
@@ -411,7 +411,7 @@ def test_the_chunk_with_the_cut_is_writable_when_it_is_resized_and_then_synced(
 def test_a_last_event_that_looks_like_a_footer_is_no_corruption(small: logs.Writer, backups: Path) -> None:
     small.write(b"orders", 1, database.complete(bytes(200))[-128:-8])
     os.truncate(small.close() / "chunk-000000.000000", 128 + small.position)
-    assert import_copy(small.directory, backups)["position"] == small.position
+    assert import_copy(small.directory, backups).position == small.position
 
 
 @pytest.mark.parametrize("user", [0, 1234])
@@ -449,7 +449,9 @@ def publish(files: dict[str, bytes], day: float, position: int, **fields: t.Any)
 def test_an_import_is_uploaded_once_and_is_kept_if_that_fails(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     unpack(COPY, tmp_path / "snapshot")
     backups, stored = Store(str(tmp_path / "backups"), "orders"), tmp_path / "repository.json"
-    request = imported_backup.Request(tmp_path / "snapshot", backups, "orders", "26.1.0", repository=str(stored))
+    request = imported_backup.Request(
+        tmp_path / "snapshot", str(backups.path.parent), "orders", "26.1.0", repository=str(stored)
+    )
     with pytest.raises(ServiceError, match=r"^(?!.*not uploaded).*no usable settings"):
         imported_backup.run(request, check=True)
     with pytest.raises(ServiceError, match=r"the backup is in .*-import-.*, but was not uploaded"):
@@ -458,17 +460,17 @@ def test_an_import_is_uploaded_once_and_is_kept_if_that_fails(tmp_path: Path, mo
     stored.touch()
     monkeypatch.setattr(node_upload, "open_stored", lambda _path, _cluster: connect(files))
     planned = imported_backup.run(request, check=True)
-    assert (planned["changed"], files) == (True, {})
+    assert (planned.is_changed, files) == (True, {})
     assert "it would be uploaded to the repository" in imported_backup.format_result(planned, check=True)[-2]
     assert imported_backup.run(request, check=False) == planned
-    assert not imported_backup.run(request, check=False)["changed"]
-    report = verification.verify(connect(files), "es1", planned["backup"])
-    assert (report.backup, report.faults, list_broken_backups(files)) == (planned["backup"], [], [])
+    assert not imported_backup.run(request, check=False).is_changed
+    report = verification.verify(connect(files), "es1", planned.backup)
+    assert (report.backup, report.faults, list_broken_backups(files)) == (planned.backup, [], [])
 
 
 def test_the_job_sends_an_import_last_and_not_as_the_newest_copy(tmp_path: Path) -> None:
     unpack(COPY, tmp_path / "snapshot")
-    imported = import_copy(tmp_path / "snapshot", tmp_path / "backups")["backup"]
+    imported = import_copy(tmp_path / "snapshot", tmp_path / "backups").backup
     nodes = [{"name": "es2/database", "data": str(tmp_path / "data")}]
     command = f'echo "$NAME" >> {tmp_path}/sent'
     outbox = Outbox({"cluster": {"name": "orders"}, "nodes": nodes, "path": f"{tmp_path}/backups", "send": command})
@@ -503,11 +505,11 @@ def test_expiry_neither_deletes_nor_counts_imports() -> None:
 
 def test_an_import_that_only_the_repository_has_is_a_change(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     unpack(COPY, tmp_path / "snapshot")
-    name = import_copy(tmp_path / "snapshot", tmp_path, check=True)["backup"]
+    name = import_copy(tmp_path / "snapshot", tmp_path, check=True).backup
     monkeypatch.setattr(node_upload, "open_stored", lambda *_given: SimpleNamespace(list_names=lambda: [name]))
-    request = imported_backup.Request(tmp_path / "snapshot", Store(str(tmp_path), "orders"), "orders", "26.1.0")
+    request = imported_backup.Request(tmp_path / "snapshot", str(tmp_path), "orders", "26.1.0")
     result = imported_backup.run(request._replace(repository="settings"), check=True)
-    assert (result["changed"], result["uploaded"]) == (True, False)
+    assert (result.is_changed, result.is_uploaded) == (True, False)
 
 
 # ----------------------------------------------------------------------------------------------------------------------
@@ -601,7 +603,7 @@ def test_another_database_is_used_only_before_the_cluster_began(
         writer.elect()
         for number in range(20):
             writer.write(b"orders", number)
-    imported = import_copy(foreign.close(), tmp_path / "backups")["backup"]
+    imported = import_copy(foreign.close(), tmp_path / "backups").backup
     logs = sources.list_sources(Store(str(tmp_path / "backups"), "orders"), [str(own.close())])
     point = Point(NOON + 10 * SECOND, is_time=True)
 

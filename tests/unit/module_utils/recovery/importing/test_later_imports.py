@@ -17,12 +17,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import undo
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.blueprint import Blueprint
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import node_restore
-from ansible_collections.eventstore.cluster.plugins.modules.internal.es_restore import ARGUMENTS
-from tests.doubles import logs
+from tests.doubles import logs, restored_node
 from tests.doubles.corruption import flip, renew_checksum
 from tests.doubles.imports import import_copy
 from tests.doubles.old_index import make_index
-from tests.simulation import reader
+from tests.faults.simulation import reader
 from tests.unit.module_utils.recovery.restore.staging.test_file_reuse import (
     SIZE,
     TABLE,
@@ -51,7 +50,7 @@ class Move:
         return Path(shutil.copytree(self.old.close(), self._folder / f"copy-{self._runs}"))
 
     def take(self, copy: Path, *, check: bool = False) -> Path:
-        return Path(import_copy(copy, self._folder / "backups", check=check)["directory"])
+        return Path(import_copy(copy, self._folder / "backups", check=check).directory)
 
     def restore(self, backup: Path, until: object = None) -> None:
         self._runs += 1
@@ -196,9 +195,7 @@ def test_an_import_keeps_its_version_and_is_restored_on_a_later_one(move: Move, 
     mark(copy, "3.4.0")
     backup, until = move.take(copy), move.at[-1] if is_cut else None
     assert backup_manifest.load(backup).version == "3.4.0"
-    (warning,) = move.new.run("copied", check=True, blueprint=move.new.describe(until, backup.name)["blueprint"])[
-        "warnings"
-    ]
+    (warning,) = move.new.stage(check=True, blueprint=move.new.describe(until, backup.name)["blueprint"])["warnings"]
     assert "no upgrade from there to 26.1.0" in warning
     assert f"backup_verify -e backup_name={backup.name}" in warning
     move.restore(backup, until)
@@ -236,14 +233,13 @@ def test_the_index_of_a_backup_is_left_out_if_the_new_version_misreads_it(
 ) -> None:
     copy = move.copy()
     backup = back_up_with_index(move, copy, old)
-    params = {name: option.get("default") for name, option in ARGUMENTS.items()}
-    params |= {"data": str(move.new.db), "history": move.new.history, "version": version, "cluster": {"name": "orders"}}
-    params |= {"path": move.new.params["path"], "backup": backup.name}
+    order = move.new.order._replace(version=version, path=move.new.params["path"], backup=backup.name)
     if is_playbook:
-        params["delta"] = {"is_local": True, "verify": True, "only_kept": False, "discard": False}
-        params["delta"]["blueprint"] = move.new.describe(backup=backup.name)["blueprint"]
-    for state in ("copied", "restored"):
-        node_restore.run(node_restore.open_target(params | {"state": state}), check=False)
+        restored_node.stage(order, move.new.describe(backup=backup.name)["blueprint"], verify=True)
+        node_restore.replace(order)
+    else:
+        for only_copies in (True, False):
+            node_restore.restore_backup(order, only_copies=only_copies)
     assert (read_records(move.new.db), move.has_index()) == (read_records(copy), is_kept)
 
 

@@ -29,6 +29,19 @@ def test_a_job_that_is_stopped_on_purpose_says_so(tmp_path: Path, is_on_purpose:
     assert results.read_results(tmp_path)["scavenge"].items() >= {("code", ""), ("stopped", True)}
 
 
+@pytest.mark.parametrize(("is_waiting", "code"), [(False, results.INTERRUPTED), (True, "")])
+def test_a_stop_ends_the_wait_after_a_shutdown_but_not_the_failure_of_a_killed_run(
+    tmp_path: Path, is_waiting: bool, code: str
+) -> None:
+    data = str(tmp_path)
+    results.note_failure(data, "scavenge", results.Failure(results.INTERRUPTED, "the earlier run", is_waiting))
+    results.note_start(data, "scavenge")
+    before = results.read_results(data)["scavenge"]
+    results.note_interruption(data, "scavenge", is_on_purpose=True)
+    results.note_cancellation(data, "scavenge", before)
+    assert results.read_results(data)["scavenge"]["code"] == code
+
+
 def test_a_boot_interrupts_only_a_running_job(tmp_path: Path) -> None:
     with mock.patch.object(results.procfs, "boot_id", return_value="earlier"):
         results.note(str(tmp_path), "backup", "", "")

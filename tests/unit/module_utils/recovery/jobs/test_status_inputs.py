@@ -10,12 +10,9 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action.internal import es_cut
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import mounts
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import continuous, health, results
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings
-from ansible_collections.eventstore.cluster.plugins.modules.internal import es_repository
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import job_review
 from tests.doubles.shared_repository import Bucket, bucket
 
 if t.TYPE_CHECKING:
@@ -37,25 +34,8 @@ def test_a_host_without_data_reports_the_backup_of_the_repository(bucket: Bucket
 
 @pytest.mark.parametrize(("second", "host"), [({}, "es1"), ({"log_end": 5, "epoch": 0, "running": False}, "es2")])
 def test_a_host_without_data_reads_the_repository_only_if_none_has_any(second: dict[str, t.Any], host: str) -> None:
-    hostvars = {"es1": {"seen": {"nodes": [{"has_data": False}]}}, "es2": {"seen": {"nodes": [second]}}}
-    action = mock.Mock(_params={"registered": "seen"}, variables={"ansible_play_hosts": hostvars, "hostvars": hostvars})
-    assert es_cut.ActionModule._find_newest_log(action) == host
-
-
-def test_the_verification_of_a_former_repository_is_forgotten(bucket: Bucket, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(es_repository.rclone_setup, "provide", mock.Mock(return_value=None))
-    monkeypatch.setattr(es_repository.contents, "describe_new", mock.Mock())
-    params = {name: spec.get("default") for name, spec in es_repository.ARGUMENTS.items()}
-    params |= {"cluster": "orders", "config": bucket.settings, "data": [str(bucket.folder)], "create": True}
-    (note := bucket.folder / move_aside.LAST_PROOF).touch()
-    for name, check, stays in (
-        ("bucket", False, True),
-        ("bucket", False, True),
-        ("new", True, True),
-        ("new", False, False),
-    ):
-        es_repository.run({**params, "settings": settings.Settings(str(bucket.folder / name)).to_text()}, check=check)
-        assert note.exists() == stays
+    states: t.Any = {"es1": {"nodes": [{"has_data": False}]}, "es2": {"nodes": [second]}}
+    assert job_review._find_newest_log(states) == host
 
 
 @pytest.mark.parametrize(("has_outcome", "is_silent"), [(False, False), (True, True), (True, False)])

@@ -6,9 +6,9 @@ from __future__ import annotations
 import calendar
 import json
 import os
+import re
 import shutil
 import subprocess
-import typing as t
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -16,17 +16,23 @@ import pytest
 import yaml
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import CorruptionError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    CorruptionError,
+    EventStoreError,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import commands, download, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results, upload
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.calendar import find_skipped
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import LogQuery
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import receive_task
 from es_manager import jobs
 from tests.doubles.database import Database, back_up
-from tests.lab_site import ROOT
 from tests.plays.as_printed import read_blocks
+from tests.support.lab_site import ROOT
 
-GUIDE = (ROOT / "docs/docsite/rst/guide_backup.rst").read_text(encoding="utf-8")
+GUIDE = (ROOT / "docs/docsite/rst/backup.rst").read_text(encoding="utf-8")
 
 
 class Machine:
@@ -55,8 +61,8 @@ class Machine:
         (self.folder / "jobs.json").write_text(json.dumps(settings))
         return jobs.main([job, "--config", str(self.folder / "jobs.json")])
 
-    def receiving(self, name: str, command: str) -> dict[str, t.Any]:
-        return {"cluster": "orders", "backup": name, "path": str(self.folder / "back"), "command": command}
+    def receive(self, name: str, command: str) -> bool:
+        return receive_task.with_command(LogQuery("orders", str(self.folder / "back"), backup=name), command)
 
 
 @pytest.fixture
@@ -209,20 +215,21 @@ def test_a_time_that_a_night_lacks_is_found(schedule: str, day: tuple[int, int],
         ('cp -r SOURCE/1-*/. "$BACKUP"; false; :', "exited with 1"),
     ],
 )
-def test_a_receive_that_fails_leaves_nothing(machine: Machine, run_module, command: str, problem: str) -> None:
+def test_a_receive_that_fails_leaves_nothing(machine: Machine, command: str, problem: str) -> None:
     name, _other = machine.back_up("1"), machine.back_up("2")
     command = command.replace("SOURCE", str(machine.backups.path))
-    failed = run_module("es_backup_receive", machine.receiving(name, command))
-    assert problem in failed["msg"]
+    with pytest.raises(EventStoreError, match=re.escape(problem)):
+        machine.receive(name, command)
     assert list((machine.folder / "back/orders").iterdir()) == []
-    task = machine.receiving(name, f'cp -r "{machine.backups.path}/$NAME" "$BACKUP"')
-    assert [run_module("es_backup_receive", task)["changed"] for _time in range(2)] == [True, False]
-    assert "expected the name" in run_module("es_backup_receive", {**task, "backup": "../x"})["msg"]
+    command = f'cp -r "{machine.backups.path}/$NAME" "$BACKUP"'
+    assert [machine.receive(name, command) for _time in range(2)] == [True, False]
+    with pytest.raises(EventStoreError, match="expected the name"):
+        machine.receive("../x", command)
 
 
 @pytest.mark.slow  # the commands themselves: the tests above
 def test_the_commands_of_the_guide_bring_back_what_they_sent(
-    machine: Machine, run_module, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+    machine: Machine, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     if not shutil.which("restic"):
         pytest.skip("needs Debian's package restic")
@@ -238,10 +245,9 @@ def test_the_commands_of_the_guide_bring_back_what_they_sent(
         assert machine.run("send", send) == 0
     assert capsys.readouterr().out.count("using parent snapshot") == 1
     for name in names:
-        received = run_module("es_backup_receive", machine.receiving(name, receive))
-        assert received.get("changed"), received
+        assert machine.receive(name, receive)
         for file in (machine.backups.path / name / "db").iterdir():
-            assert Path(received["directory"], "db", file.name).read_bytes() == file.read_bytes()
+            assert Path(machine.folder, "back/orders", name, "db", file.name).read_bytes() == file.read_bytes()
 
 
 # ----------------------------------------------------------------------------------------------------------------------

@@ -16,12 +16,12 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import wait
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import trial_start
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.trial_start import Software
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import (
     comparison,
     estimates,
     record,
-    stream_filter,
     trial,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Answer, Login
@@ -30,10 +30,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migrat
 from tests.doubles.logs import Writer
 
 SOFTWARE, MIB = Software("/nowhere/kurrentd", "26.0.3"), 2**20
+STORED = Path(__file__).parents[3] / "promises/stored/2.12.0/migration-filter/stream-filter.chk"
 
 
 class Server:
-    """As measured on 26.0.3: a start without a saved filter takes 5.6 s for a million streams, and saves after 72 s."""
+    """As measured on 26.0.3: a start without a saved filter takes 5.6 s for a million streams."""
 
     def __init__(self, folder: Path) -> None:
         log = Writer(folder / "db")
@@ -47,29 +48,25 @@ class Server:
             (db / f"{name}.chk").write_bytes(struct.pack("<q", position))
         self.node = Receiver(str(folder / "node.yaml"), db, db / "index", "run")
         self.checkpoint = db / "index/stream-existence/streamExistenceFilter.chk"
-        self.streams, self.saves_after_s = 0, 72.0
-        self.now = self._opened = 0.0
+        self.streams, self.now = 1_000_000, 0.0
         record.write(self.node.config, record.Record(record.COPYING))
 
-    @property
-    def saved(self) -> int:
-        return int(struct.unpack("<q", self.checkpoint.read_bytes())[0])
+    def save_filter(self) -> None:
+        self.checkpoint.parent.mkdir(parents=True, exist_ok=True)
+        self.checkpoint.with_suffix(".dat").write_bytes(b"streams")
+        self.checkpoint.write_bytes(struct.pack("<q", self.end))
 
     @contextlib.contextmanager
-    def run(self, *_arguments: object) -> t.Iterator[str]:
-        if not self.checkpoint.exists():
-            self.checkpoint.parent.mkdir(parents=True)
-            self.checkpoint.write_bytes(struct.pack("<q", -1))
-            with open(self.node.index / str(uuid.uuid4()), "wb") as table:
-                table.truncate(24 * self.streams)
-        self.now += 4 + (5.6e-6 * self.streams if self.saved < 0 else 0)
-        self._opened = self.now
+    def run(self, _scratch: Path, _end: int, software: Software, adjust: t.Any, _states: object) -> t.Iterator[str]:
+        inherited = {name: value for name, value in software.options.items() if name.lower() in trial_start._INHERITED}
+        self.now += 4
+        if adjust({"NodePort": 2113, **inherited}).get("StreamExistenceFilterSize") != 0:
+            self.now += 0 if self.checkpoint.exists() else 5.6e-6 * self.streams
+            self.save_filter()
         yield ""
 
     def sleep(self, seconds: float) -> None:
         self.now += max(seconds, 0.001)
-        if self.now - self._opened >= self.saves_after_s:
-            self.checkpoint.write_bytes(struct.pack("<q", self.end))
 
 
 @pytest.fixture
@@ -83,38 +80,32 @@ def server(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Server:
     return made
 
 
-@pytest.mark.parametrize("streams", [500_000, 100_000_000])
-def test_the_filter_of_a_large_index_is_saved_so_that_the_start_does_not_grow(server: Server, streams: int) -> None:
-    server.streams = streams
+def test_the_index_is_built_without_a_filter(server: Server) -> None:
     assert trial.build_index(server.node, SOFTWARE)
-    assert server.saved == server.end
-    assert trial.time_start(server.node, SOFTWARE).opened_s == pytest.approx(4)
+    assert (server.now, server.checkpoint.exists()) == (4, False)
     assert not trial.build_index(server.node, SOFTWARE)
 
 
-@pytest.mark.parametrize(("streams", "options"), [(499_999, {}), (500_000, {"StreamExistenceFilterSize": 0})])
-def test_nothing_waits_for_a_small_or_disabled_filter(server: Server, streams: int, options: dict[str, int]) -> None:
-    server.streams = streams
-    assert trial.build_index(server.node, SOFTWARE._replace(options=options))
-    assert server.now < 7
+@pytest.mark.parametrize(("options", "seconds"), [({"StreamExistenceFilterSize": 0}, 4), ({}, 9.6)])
+def test_the_expected_outage_includes_building_a_filter_that_is_on(
+    server: Server, options: dict[str, int], seconds: float
+) -> None:
+    server.save_filter()
+    assert trial.time_start(server.node, SOFTWARE._replace(options=options)).opened_s == pytest.approx(seconds)
 
 
-def test_a_filter_that_was_not_saved_counts_for_the_outage_until_a_later_run_saves_it(server: Server) -> None:
-    server.streams, server.saves_after_s = 10_000_000, 1000
-    trial.build_index(server.node, SOFTWARE)
-    assert trial.time_start(server.node, SOFTWARE).opened_s == pytest.approx(60)
-    server.saves_after_s = 72
-    assert trial.build_index(server.node, SOFTWARE)
-    assert server.saved == server.end
-
-
-def test_a_saved_filter_is_renewed_after_much_growth_and_goes_with_a_log_that_is_cut(server: Server) -> None:
-    server.streams = 500_000
-    trial.build_index(server.node, SOFTWARE)
-    assert not stream_filter.is_worth_saving(server.node.index, server.end + MIB)
-    assert stream_filter.is_worth_saving(server.node.index, server.end + 100 * MIB)
-    server.node.cut([], 0)
-    assert not server.checkpoint.exists()
+@pytest.mark.parametrize("has_checkpoint", [True, False])
+def test_the_final_copy_loses_the_filter_that_2_12_has_prepared(server: Server, has_checkpoint: bool) -> None:
+    server.save_filter()
+    server.node.incoming.mkdir()
+    shutil.copy(STORED, server.node.incoming)
+    shutil.copy(STORED, server.checkpoint)
+    if not has_checkpoint:  # the removal was interrupted
+        server.checkpoint.unlink()
+    record.write(server.node.config, record.Record(record.SWITCHING))
+    server.node.seal(server.end, 1.0)
+    assert not server.checkpoint.parent.exists()
+    assert not server.node.incoming.exists()
 
 
 def test_a_stream_with_only_metadata_in_the_copy_is_not_compared(

@@ -11,7 +11,6 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action.internal import es_backup_find
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import lookup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
@@ -20,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     segment_list,
     standing,
 )
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import backup_choice
 from tests.doubles.shared_repository import Bucket, Site, list_names
 
 DAY_S = 86400
@@ -330,10 +330,10 @@ def test_a_local_backup_of_another_database_competes_if_it_is_newer_or_the_nodes
         history="original",
     )
     places = lookup.Places(
-        {"es1": [local]}, stored=es_backup_find._parse_stored(bucket.ask("list_stored"), "latest", [])
+        {"es1": [local]}, stored=backup_choice._parse_stored(bucket.ask("list_stored"), "latest", [])
     )
     latest = lookup.prefer_repository(local["name"], places, "20261220T000000Z")
-    assert bool(es_backup_find._find_doubt(latest, places, {"es1/db": {"database": running}})) == is_refused
+    assert bool(backup_choice._find_doubt(latest, places, {"es1/db": {"database": running}})) == is_refused
 
 
 def test_a_rehearsal_that_was_given_up_and_left_running_keeps_no_segment(bucket: Bucket, production: Site) -> None:

@@ -28,6 +28,8 @@ from tests.doubles.backup_repository import create, make_settings, needs_rclone
 if t.TYPE_CHECKING:
     from pathlib import Path
 
+Outcome = host_setup.Outcome
+WOULD_BEGIN = Outcome(is_changed=True, is_missing=True, warnings=[])
 CREATE = host_setup.SetupPermissions(creates=True)
 GOOD = {"repository": "store:backups/", "remotes": {"store": {"type": "s3", "v2_auth": True}}, "passphrase": "hidden"}
 
@@ -127,21 +129,21 @@ def test_the_certificates_for_aws_reach_rclone_as_its_own_option(monkeypatch: py
 def test_the_settings_are_stored_only_after_the_proof(tmp_path: Path) -> None:
     path, wanted = tmp_path / "repository.json", make_settings(tmp_path, "")
 
-    def set_up(*, creates: bool = False, check: bool = False) -> dict[str, t.Any]:
+    def set_up(*, creates: bool = False, check: bool = False) -> Outcome:
         return host_setup.set_up(wanted, "orders", path, host_setup.SetupPermissions(creates), check=check)
 
-    assert (set_up(check=True), set_up()["needs"]) == ({"changed": True, "id": None}, "repository")
+    assert (set_up(check=True), set_up()) == (WOULD_BEGIN, Outcome(is_missing=True))
     assert not list(tmp_path.iterdir())
-    assert (set_up(creates=True)["changed"], set_up()["changed"]) == (True, False)
+    assert (set_up(creates=True).is_changed, set_up().is_changed) == (True, False)
     assert (settings.load(str(path)), path.stat().st_mode & 0o777) == (wanted, 0o600)
     (tmp_path / "repository/orders/probes").rmdir()
     (tmp_path / "repository/orders/probes").touch()  # even root cannot write below a file
-    assert "cannot be uploaded now" in set_up()["warnings"][0]
+    assert "cannot be uploaded now" in set_up().warnings[0]
     path.unlink()
     with pytest.raises(StorageError, match="rclone copy has failed"):
         set_up(creates=True)
     assert not path.exists()
-    assert "can be read for a restore" in set_up()["warnings"][0]
+    assert "can be read for a restore" in set_up().warnings[0]
     assert settings.load(str(path)).ids == {"orders": storage.open_repository(wanted, "orders").id}
 
 
@@ -177,13 +179,12 @@ def test_the_empty_directories_of_a_deleted_repository_are_no_repository(tmp_pat
 
 
 @needs_rclone
-def test_the_module_shows_no_secret_even_when_it_refuses(tmp_path: Path, run_module) -> None:
-    task = {"cluster": "orders", "config": str(tmp_path / "settings"), "create": True}
-    first = run_module("es_repository", {**task, "settings": make_settings(tmp_path, "hidden-1").to_text()})
-    wrong = run_module("es_repository", {**task, "settings": make_settings(tmp_path, "hidden-2").to_text()})
-    assert first["changed"]
-    assert "the passphrase is wrong" in wrong["msg"]
-    assert "hidden" not in str([first, wrong])
+def test_a_host_shows_no_secret_even_when_it_refuses(tmp_path: Path) -> None:
+    first = host_setup.set_up(make_settings(tmp_path, "hidden-1"), "orders", tmp_path / "settings", CREATE, check=False)
+    with pytest.raises(storage.WrongPassphrase, match="the passphrase is wrong") as wrong:
+        host_setup.set_up(make_settings(tmp_path, "hidden-2"), "orders", tmp_path / "settings", CREATE, check=False)
+    assert first.is_changed
+    assert "hidden" not in str([first, wrong.value.facts()])
     assert "hidden-1" in (tmp_path / "settings").read_text()
 
 
@@ -201,11 +202,11 @@ class Host:
     def __init__(self, root: Path) -> None:
         self.path, self.wanted, self.refused = root / "settings", make_settings(root, ""), ""
 
-    def set_up(self, *, check: bool = False, **leave: t.Any) -> dict[str, t.Any]:
+    def set_up(self, *, check: bool = False, **leave: t.Any) -> Outcome:
         return host_setup.set_up(self.wanted, "orders", self.path, host_setup.SetupPermissions(**leave), check=check)
 
     def recall(self) -> str | None:
-        return host_setup.recall(self.wanted.location, "orders", self.path)["id"]
+        return host_setup.recall(self.wanted.location, "orders", self.path)
 
     def serve(self, kind: str, _path: str) -> None:
         if kind == self.refused:
@@ -216,20 +217,20 @@ class Host:
 def host(tmp_path: Path) -> t.Iterator[Host]:
     made = Host(tmp_path)
     with directory_rclone.install(made.serve):
-        assert made.set_up(creates=True)["diff"]["before"] == ""
+        assert made.set_up(creates=True).diff["before"] == ""
         yield made
 
 
 def test_a_lost_repository_is_replaced_only_on_request(host: Host) -> None:
     first = host.recall()
     shutil.rmtree(host.wanted.location)
-    assert ("cannot be uploaded" in host.set_up(creates=True)["warnings"][0], host.recall()) == (True, first)
+    assert ("cannot be uploaded" in host.set_up(creates=True).warnings[0], host.recall()) == (True, first)
     with pytest.raises(StorageError, match="es2 has a repository there"):
         host.set_up(forgets=True, seen_by="es2")
-    assert host.set_up(forgets=True)["needs"] == "repository"
-    assert host.set_up(forgets=True, creates=True, check=True) == {"changed": True, "id": None}
+    assert host.set_up(forgets=True).is_missing
+    assert host.set_up(forgets=True, creates=True, check=True) == WOULD_BEGIN
     result = host.set_up(forgets=True, creates=True)
-    assert (result["id"] == host.recall() != first, "warnings" in result) == (True, False)
+    assert (result.id == host.recall() != first, bool(result.warnings)) == (True, False)
 
 
 @pytest.mark.parametrize("is_copied", [True, False])
@@ -238,7 +239,7 @@ def test_a_new_location_without_the_backups_causes_a_warning(host: Host, tmp_pat
         shutil.copytree(host.wanted.location, tmp_path / "new")
     host.wanted = replace(host.wanted, location=str(tmp_path / "new"))
     assert host.recall() is None
-    assert ("warnings" in host.set_up(creates=True)) != is_copied
+    assert bool(host.set_up(creates=True).warnings) != is_copied
 
 
 def test_working_settings_are_replaced_only_by_proved_ones(host: Host) -> None:
@@ -246,14 +247,14 @@ def test_working_settings_are_replaced_only_by_proved_ones(host: Host) -> None:
     with pytest.raises(StorageError, match="refused"):
         host.set_up(forgets=True)
     host.wanted = replace(host.wanted, keep_days=1)
-    assert host.set_up(check=True)["diff"]["before"] == "(settings)\n"
+    assert host.set_up(check=True).diff["before"] == "(settings)\n"
     host.refused = "delete"
     with mock.patch.object(rclone.Rclone, "write"), pytest.raises(StorageError, match="read back"):
         host.set_up()
     assert host.path.read_text() == before
-    assert "nothing can expire" in host.set_up()["warnings"][0]
+    assert "nothing can expire" in host.set_up().warnings[0]
     host.path.chmod(0o644)
-    assert (host.set_up()["changed"], host.set_up()["changed"]) == (True, False)
+    assert (host.set_up().is_changed, host.set_up().is_changed) == (True, False)
 
 
 def test_a_marker_without_an_id_does_not_erase_the_known_one(host: Host) -> None:
@@ -262,7 +263,7 @@ def test_a_marker_without_an_id_does_not_erase_the_known_one(host: Host) -> None
         mock.patch.object(storage, "open_repository", return_value=mock.Mock(id="")),
         mock.patch("os.open", wraps=os.open) as opened,
     ):
-        assert (host.set_up(check=True)["changed"], host.recall()) == (False, known)
+        assert (host.set_up(check=True).is_changed, host.recall()) == (False, known)
     assert f"{host.wanted.location}/orders" in [str(call.args[0]) for call in opened.call_args_list]  # for NFS
 
 
@@ -272,20 +273,20 @@ def test_a_wrong_passphrase_is_final_unless_another_host_may_be_writing_the_mark
             with pytest.raises(storage.WrongPassphrase):
                 host.set_up(**given)
             host.path.unlink(missing_ok=True)
-        assert host.set_up()["needs"] == "repository"
+        assert host.set_up().is_missing
 
 
 def test_a_removal_takes_each_copy_of_the_settings_and_leaves_the_repository(host: Host, tmp_path: Path) -> None:
-    assert (host_setup.remove(host.path, check=True), host.path.exists()) == ({"changed": True}, True)
+    assert (host_setup.remove(host.path, check=True), host.path.exists()) == (True, True)
     with mock.patch.object(host_setup.atomic, "clear") as clear:
         host_setup.remove(host.path, check=False)
-        assert host_setup.remove(tmp_path / "absent/settings", check=False) == {"changed": False}
+        assert not host_setup.remove(tmp_path / "absent/settings", check=False)
     assert (os.listdir(tmp_path), host.recall(), clear.mock_calls) == (["repository"], None, [mock.call(host.path)])
 
 
 def test_no_repository_is_begun_if_another_host_may_have_used_one() -> None:
-    host_setup.require_unused(read(), "orders", "es2", {"id": None})
-    for recalled in ({}, {"id": ""}, {"id": "a1"}):
+    host_setup.require_unused(read(), "orders", "es2", None)
+    for recalled in ("", "a1"):
         with pytest.raises(StorageError, match="es2"):
             host_setup.require_unused(read(), "orders", "es2", recalled)
 
@@ -297,12 +298,12 @@ def test_no_repository_is_begun_inside_another(host: Host, check: bool) -> None:
     with pytest.raises(StorageError, match=f"is itself a repository. Set it to {above} "):
         host.set_up(check=check)
     storage.open_repository(host.wanted, "orders", creates=True)  # as 2.5.0 did
-    assert host.set_up(check=check)["id"]
+    assert host.set_up(check=check).id
 
 
 def test_the_first_check_asks_the_storage_only_about_new_settings(host: Host) -> None:
     host.refused = "list"
-    assert host_setup.check_first(host.wanted, "orders", host.path, host_setup.SetupPermissions()) == {"changed": False}
+    host_setup.check_first(host.wanted, "orders", host.path, host_setup.SetupPermissions())
     with pytest.raises(StorageError, match="refused"):
         host_setup.check_first(replace(host.wanted, keep_days=1), "orders", host.path, host_setup.SetupPermissions())
 
@@ -316,7 +317,7 @@ def test_settings_that_only_read_do_not_replace_those_that_write(host: Host) -> 
         host.set_up()
     assert host.path.read_text() == before
     host.refused = "put"  # a full bucket
-    assert "can be read for a restore" in host.set_up()["warnings"][0]
+    assert "can be read for a restore" in host.set_up().warnings[0]
     assert settings.load(str(host.path)) == host.wanted
 
 
@@ -334,25 +335,25 @@ def test_jobs_get_a_proxy_only_if_the_storage_needs_it(tmp_path: Path, monkeypat
     for name in settings.NETWORK_VARIABLES:
         monkeypatch.delenv(name, raising=False)
     monkeypatch.setenv("https_proxy", proxy)
-    assert ("warnings" in host.set_up(creates=True), settings.load(str(host.path)).environment) == (False, {})
+    assert (bool(host.set_up(creates=True).warnings), settings.load(str(host.path)).environment) == (False, {})
     routes = {proxy}
     monkeypatch.setattr(rclone.Rclone, "is_reachable", lambda files: find_route(files) in routes)
     result = host.set_up()
-    assert ("https_proxy from this login" in result["warnings"][0], "hidden" in str(result)) == (True, False)
-    assert host.set_up(check=True) == {"changed": False, "id": result["id"]}
+    assert ("https_proxy from this login" in result.warnings[0], "hidden" in str(result)) == (True, False)
+    assert host.set_up(check=True) == Outcome(id=result.id, warnings=[])
     monkeypatch.delenv("https_proxy")
     monkeypatch.setenv("HTTPS_PROXY", "http://127.0.0.1:2")
     routes.add("http://127.0.0.1:2")
-    assert (host.set_up(check=True)["changed"], read_proxies()) == (False, [proxy, None])
+    assert (host.set_up(check=True).is_changed, read_proxies()) == (False, [proxy, None])
     routes.remove(proxy)
     with mock.patch.object(storage, "open_repository", side_effect=StorageError("outage")):
-        assert (host.set_up()["changed"], read_proxies()) == (False, [proxy, None])
+        assert (host.set_up().is_changed, read_proxies()) == (False, [proxy, None])
     with mock.patch.object(rclone.Rclone, "write", side_effect=StorageError("blocked")):
-        assert (host.set_up()["changed"], read_proxies()) == (False, [proxy, None])
+        assert (host.set_up().is_changed, read_proxies()) == (False, [proxy, None])
     routes.add(None)
-    assert "no longer use https_proxy" in host.set_up(check=True)["warnings"][0]
+    assert "no longer use https_proxy" in host.set_up(check=True).warnings[0]
     host.wanted = replace(host.wanted, environment={"no_proxy": "*"})
-    assert ("warnings" in host.set_up(), read_proxies()) == (False, [None, None])
+    assert (bool(host.set_up().warnings), read_proxies()) == (False, [None, None])
 
 
 def test_a_failure_names_the_ignored_options_that_may_have_caused_it(host: Host, monkeypatch) -> None:

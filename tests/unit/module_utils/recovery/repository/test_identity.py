@@ -10,18 +10,21 @@ import typing as t
 from unittest.mock import MagicMock
 
 import pytest
+from ansible import constants
+from ansible.errors import AnsibleConnectionFailure
 
-from ansible_collections.eventstore.cluster.plugins.action.internal import es_repository as action_plugin
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, StorageError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     node_upload,
     settings,
     storage,
 )
-from ansible_collections.eventstore.cluster.plugins.modules.internal import es_repository
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals, host_calls
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import repository
 from tests.doubles.backup_repository import PASSPHRASE, also_with_rclone, create, make_settings, needs_rclone
 from tests.doubles.memory_storage import locate
+from tests.doubles.steps import make_task
 
 if t.TYPE_CHECKING:
     from pathlib import Path
@@ -30,16 +33,20 @@ pytestmark = [needs_rclone, pytest.mark.usefixtures("either_rclone")]
 Result = dict[str, t.Any]
 
 
+class Refused(StorageError):
+    """The error of a host, of which the controller gets only the text."""
+
+
 class Hosts:
-    """Runs the action and the module. ``share`` is a link, which stands for what a host has mounted there."""
+    """Runs the steps. ``share`` is a link, which stands for what a host has mounted there."""
 
     def __init__(self, folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         self.folder, self.share, self.plays = folder, folder / "share", 0
         self.left_out: list[str] = []  # planned hosts that are not in the play
         self.in_play: list[str] = []
-        monkeypatch.setattr(action_plugin, "visit_host", lambda action, _host: contextlib.nullcontext(action))
-        monkeypatch.setattr(action_plugin, "open_run_state", lambda: RunState(str(folder)))
-        monkeypatch.setattr(action_plugin.ansible_internals, "identify_play", lambda: str(self.plays))
+        monkeypatch.setattr(host_calls, "visit_host", lambda task, _host: contextlib.nullcontext(task))
+        monkeypatch.setattr(constants, "DEFAULT_LOCAL_TMP", str(folder))
+        monkeypatch.setattr(ansible_internals, "identify_play", lambda: str(self.plays))
 
     def mount(self, disk: str) -> None:
         (self.folder / disk).mkdir(exist_ok=True)
@@ -53,22 +60,22 @@ class Hosts:
         results = []
         for host, disk in disks.items():
             self.mount(disk)
-            results.append(self.run(host, given, {}, check=check))
+            results.append(self.run(host, given, check=check))
         return results
 
-    def run(self, host: str, variables: Result, arguments: Result, *, check: bool = False) -> Result:
+    def run(self, host: str, variables: Result, step: t.Any = repository.set_up, *, check: bool = False) -> Result:
         (self.folder / host).mkdir(exist_ok=True)
-        action: t.Any = action_plugin.ActionModule(
-            MagicMock(args=arguments, check_mode=check), *(MagicMock() for _argument in range(5))
-        )
-        machines = {name: {"config_dir": str(self.folder / name)} for name in (host, *self.in_play, *self.left_out)}
-        plan: Result = {"cluster_name": "orders", "hosts": machines}
+        machines = {
+            name: {"config_dir": str(self.folder / name), "nodes": [], "platform": "linux"}
+            for name in (host, *self.in_play, *self.left_out)
+        }
+        plan = {"cluster_name": "orders", "hosts": machines}
         variables = {"ansible_play_hosts_all": [host, *self.in_play], **variables}
-        action.variables = {**variables, "preflight_plan": plan, "inventory_hostname": host}
-        action._templar = MagicMock(template=lambda value: value)
-        defaults = {name: option.get("default") for name, option in es_repository.ARGUMENTS.items()}
-        action.run_module = lambda given: es_repository.run({**defaults, **given}, check=check)
-        return dict(action.run_on_posix())
+        task = make_task({**variables, "preflight_plan": plan, "inventory_hostname": host}, check=check)
+        try:
+            return {**step(task), **task.passed_on}
+        except ModuleFailed as failure:
+            raise Refused(str(failure)) from None
 
     def open(self, host: str) -> storage.Repository:
         return node_upload.open_stored(str(self.folder / host / "repository.json"), "orders")
@@ -85,7 +92,7 @@ def test_no_repository_is_begun_below_a_share_that_has_gone_until_the_operator_g
     assert (result["changed"], "but it is gone" in result["warnings"][0]) == (False, True)
     with pytest.raises(storage.LostRepository, match="new_repository=orders"):
         hosts.open("es1")
-    with pytest.raises(storage.LostRepository):
+    with pytest.raises(Refused, match="it is gone"):
         hosts.site({"es1": "own"}, eventstore_backup_keep_days=3)
     with pytest.raises(ConfigError, match="the name of the cluster"):
         hosts.site({"es1": "own"}, new_repository="true")
@@ -113,9 +120,10 @@ def test_hosts_must_share_the_directory(hosts: Hosts) -> None:
 
 
 def test_a_host_forgets_its_repository_when_the_location_changes(hosts: Hosts) -> None:
-    (before,) = hosts.site({"es1": "nas"})
+    hosts.site({"es1": "nas"})
+    before = hosts.open("es1").id
     (after,) = hosts.site({"es1": "nas"}, eventstore_backup_repository=str(hosts.share / "other"))
-    assert before["id"] != after["id"] == hosts.open("es1").id
+    assert before != hosts.open("es1").id
     assert f"backups at {hosts.share} are no longer listed" in after["warnings"][0]
 
 
@@ -128,7 +136,7 @@ def test_a_host_remembers_its_repository_when_the_key_changes(hosts: Hosts) -> N
 
     site("old")
     shutil.rmtree(hosts.share / "orders")
-    with pytest.raises(storage.LostRepository, match="it is gone"):
+    with pytest.raises(Refused, match="it is gone"):
         site("new")
 
 
@@ -138,8 +146,9 @@ def test_a_new_host_alone_begins_no_repository(hosts: Hosts, run: Result) -> Non
     with pytest.raises(StorageError, match="does not look for one on es1"):
         hosts.site({"es4": "own"}, **run)
     assert not list(hosts.share.iterdir())
-    assert hosts.site({"es4": "own"}, new_repository="orders", **run)[0]["id"]
-    assert hosts.site({"es5": "own"}, **run)[0]["id"] == hosts.open("es4").id
+    hosts.site({"es4": "own"}, new_repository="orders", **run)
+    hosts.site({"es5": "own"}, **run)
+    assert hosts.open("es5").id == hosts.open("es4").id
 
 
 def test_a_new_host_that_comes_first_does_not_replace_a_lost_repository(hosts: Hosts) -> None:
@@ -151,8 +160,8 @@ def test_a_new_host_that_comes_first_does_not_replace_a_lost_repository(hosts: H
         hosts.site({"es1": "nas", "es2": "nas"})
     assert not list(hosts.share.iterdir())
     elsewhere = str(hosts.share / "other")
-    first, second = hosts.site({"es1": "nas", "es2": "nas"}, eventstore_backup_repository=elsewhere)
-    assert first["id"] == second["id"]
+    hosts.site({"es1": "nas", "es2": "nas"}, eventstore_backup_repository=elsewhere)
+    assert hosts.open("es1").id == hosts.open("es2").id
 
 
 @also_with_rclone
@@ -163,10 +172,10 @@ def test_a_wrong_passphrase_is_not_taken_for_a_lost_repository(hosts: Hosts) -> 
         )
 
     site("es1", passphrase=PASSPHRASE)
-    with pytest.raises(storage.WrongPassphrase, match="the passphrase is wrong"):
+    with pytest.raises(Refused, match="the passphrase is wrong"):
         site("es2", "es1", passphrase=PASSPHRASE.upper())
     hosts.left_out = ["es1"]
-    with pytest.raises(storage.WrongPassphrase, match="the passphrase is wrong"):
+    with pytest.raises(Refused, match="the passphrase is wrong"):
         site("es2", passphrase=PASSPHRASE.upper())
 
 
@@ -181,8 +190,7 @@ def test_corrupt_settings_do_not_say_that_a_host_has_used_no_repository(hosts: H
 def test_no_repository_is_begun_while_another_host_cannot_be_asked(
     hosts: Hosts, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    silent = MagicMock(run_module=lambda _arguments: {"unreachable": True, "msg": "No route to host"})
-    monkeypatch.setattr(action_plugin, "visit_host", lambda _action, _host: contextlib.nullcontext(silent))
+    monkeypatch.setattr(host_calls, "visit_host", MagicMock(side_effect=AnsibleConnectionFailure("No route to host")))
     with pytest.raises(StorageError, match="es2 cannot say whether it has used one: No route to host"):
         hosts.site({"es1": "nas", "es2": "nas"})
     assert not list(hosts.share.iterdir())
@@ -192,10 +200,10 @@ def test_the_settings_are_removed_without_the_variables(hosts: Hosts) -> None:
     (hosts.folder / "es1").mkdir()
     for name in ("repository.json", ".repository.json.123.new"):
         (hosts.folder / "es1" / name).write_text("passphrase")
-    assert hosts.run("es1", {}, {"state": "absent"}, check=True) == {"changed": True}
-    assert hosts.run("es1", {}, {"state": "absent"}) == {"changed": True}
+    assert hosts.run("es1", {}, repository.remove, check=True) == {"changed": True}
+    assert hosts.run("es1", {}, repository.remove) == {"changed": True}
     assert not list((hosts.folder / "es1").iterdir())
-    assert hosts.run("es1", {}, {"state": "absent"}) == {"changed": False}
+    assert hosts.run("es1", {}, repository.remove) == {"changed": False}
 
 
 @pytest.mark.parametrize("tear", [lambda _whole: b"", lambda whole: whole[:-1], lambda whole: bytes(len(whole))])
@@ -248,4 +256,5 @@ def test_a_clone_needs_only_read_access_to_its_original(hosts: Hosts, monkeypatc
         for is_changed, check in ((True, False), (False, False), (False, True)):
             for result in hosts.site(disks, check=check, **clone):
                 assert (result["changed"], "enough for a clone" in result["warnings"][0]) == (is_changed, True)
-    assert hosts.site(disks, **clone)[0]["id"] == hosts.open("es2").id
+    hosts.site(disks, **clone)
+    assert hosts.open("es1").id == hosts.open("es2").id

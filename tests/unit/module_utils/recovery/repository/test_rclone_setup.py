@@ -24,7 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
 )
 from tests.doubles.backup_repository import needs_rclone
 
-NEEDED = {"changed": False, "needs": "rclone"}
+NEEDED = rclone_setup.Missing()
 SCRIPT = b"#!/bin/sh\necho rclone v1.73.3\n"
 
 
@@ -49,7 +49,7 @@ def test_a_supplied_rclone_is_installed_once_and_not_by_a_dry_run(tmp_path: Path
     supplied = supply(tmp_path, "rclone-v1.73.3-linux-amd64/rclone")
     assert rclone_setup.provide(supplied, check=False) == NEEDED
     supplied["src"] = str(tmp_path / "unpacked/rclone")
-    assert (rclone_setup.provide(supplied, check=True)["changed"], target.exists()) == (True, False)
+    assert (rclone_setup.provide(supplied, check=True), target.exists()) == (NEEDED, False)
     with pytest.raises(EventStoreError, match="sha256"):
         rclone_setup.provide({**supplied, "src": __file__}, check=False)
     assert (rclone_setup.provide(supplied, check=False), target.read_bytes()) == (None, SCRIPT)
@@ -105,7 +105,7 @@ def test_apt_is_asked_for_its_version_without_a_change_to_the_host(tmp_path: Pat
 def test_a_package_manager_that_fails_leaves_the_version_unknown(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(rclone_setup.vendor, "program", lambda: "dnf")
     monkeypatch.setattr(rclone_setup.programs, "run", mock.Mock(side_effect=[(1, "", ""), (0, "1.57.0\n", "")]))
-    assert "is unknown" in rclone_setup.provide(None, check=True)["warnings"][0]
+    assert "is unknown" in rclone_setup.provide(None, check=True).doubt
     with pytest.raises(StorageError, match=r"found 1\.57"):
         rclone_setup.provide(None, check=True)
 

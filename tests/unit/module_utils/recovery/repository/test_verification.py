@@ -7,9 +7,13 @@ from unittest.mock import Mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action.internal.es_backup_proof import ActionModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import CorruptionError, StorageError
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import trial_start
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import (
+    backup_proof,
+    repository_proof,
+    results,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     layout,
     segment_file,
@@ -17,7 +21,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     verification,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.expiry import expire
-from ansible_collections.eventstore.cluster.plugins.modules.internal import es_backup_proof
 from tests.doubles import backup_repository
 from tests.doubles.database import back_up
 from tests.doubles.memory_storage import add_backup, add_segment, connect, locate, make_manifest, name_epoch
@@ -120,22 +123,17 @@ def test_neither_an_outage_nor_an_expiry_is_taken_for_damage():
 def test_the_next_backup_replaces_a_damaged_file(tmp_path, passphrase):
     filled = backup_repository.fill(tmp_path, backups=1, passphrase=passphrase)
     (tmp_path / "settings").write_text(filled.repository.rclone.settings.to_text())
-    params = {
-        "repository": str(tmp_path / "settings"),
-        "cluster": "orders",
-        "backup": None,
-        "options": {"Db": str(filled.database.path)},
-    }
+    request = backup_proof.Request("orders", trial_start.Software("", ""), 1, data=str(filled.database.path))
     stored = max((tmp_path / "repository/orders/objects").iterdir(), key=lambda path: path.stat().st_size)
     content = bytearray(stored.read_bytes())
     content[200] ^= 1
     stored.write_bytes(content)
     with pytest.raises(CorruptionError, match=stored.name[:64]):
-        es_backup_proof.run(params, check=False)
+        repository_proof.verify(request, str(tmp_path / "settings"), check=False)
     assert "verified" not in results.read_last(str(filled.database.path))
     newer = back_up(filled.database.path, tmp_path / "backups", "20261202T023000Z")
     upload.upload_backup(filled.repository, newer)
-    [line] = ActionModule.describe(None, es_backup_proof.run(params, check=False))
+    line = repository_proof.verify(request, str(tmp_path / "settings"), check=False).summary
     assert line.startswith(f"the repository has all files up to {newer.name}; read back ")
     assert results.read_last(str(filled.database.path))["verified"]["name"] == newer.name
 

@@ -8,10 +8,10 @@ import shutil
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action.internal import es_backup_find
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import backup_choice
 from tests.doubles.logs import NOON, SECOND
 from tests.doubles.restores import Failed
 from tests.unit.module_utils.recovery.restore.test_readme import HOSTS, Bucket, Cluster, at, cluster, spell
@@ -95,7 +95,7 @@ def test_an_interrupted_restore_stages_the_same_log_again(
     name = compete(bucket, cluster, "rehearsal", "production", "production")["rehearsal"]
     with monkeypatch.context() as patch:
         if began_as_2_7:
-            patch.setattr(es_backup_find, "_involves_given_up_log", lambda *_any: False)
+            patch.setattr(backup_choice, "_involves_given_up_log", lambda *_any: False)
         cluster.plan(backup=name, until=TIME)
     cluster.stage()
     cluster.run("replace", ["es1"])
@@ -169,7 +169,7 @@ def test_the_rest_of_a_restore_to_a_position_is_refused_from_another_log(
 ) -> None:
     name, position = restore_twice(bucket, cluster)
     interrupt(cluster, name, position)
-    monkeypatch.setattr(es_backup_find, "_involves_given_up_log", lambda *_any: True)  # by a claim since
+    monkeypatch.setattr(backup_choice, "_involves_given_up_log", lambda *_any: True)  # by a claim since
     with pytest.raises((EventStoreError, Failed), match="began with another log"):
         cluster.plan(backup=name, until=position)
 

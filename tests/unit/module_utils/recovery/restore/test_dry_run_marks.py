@@ -9,22 +9,22 @@ import typing as t
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import export
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store, trial_start
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import backup_proof
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import cut_task
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_task
-from ansible_collections.eventstore.cluster.plugins.modules.internal import es_backup_export, es_backup_proof, es_cut
+from tests.doubles.cuts import make_query, run_export
 from tests.doubles.shared_repository import Bucket
 
 
 def run(task: str, backups: store.Store, name: str, *, check: bool) -> t.Any:
     given = {"path": str(backups.path.parent), "cluster": "orders", "backup": name}
     if task == "verify":
-        return es_backup_proof.run(given, check=check)
-    module = es_cut if task == "restore" else es_backup_export
-    params = {option: spec.get("default") for option, spec in module.ARGUMENTS.items()} | given
+        request = backup_proof.Request("orders", trial_start.Software("", ""), 1, name)
+        return backup_proof.verify(request, given["path"], check=check)
     if task == "restore":
-        return es_cut.run({**params, "step": "describe"}, check=check)
-    return export.run({**params, "dest": f"{backups.path.parent}-export"}, check=check)
+        return cut_task.describe(make_query(given), check=check)._asdict()
+    return run_export({**given, "dest": f"{backups.path.parent}-export"}, check=check)
 
 
 @pytest.mark.parametrize("check", [True, False])

@@ -10,17 +10,16 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action.internal import es_backup_find
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import records
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import lookup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import segment_file
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.request import RestoreRequest
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.run import HostReport
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_task
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import restore_commands
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import backup_choice, restore_commands
 from tests.doubles.shared_repository import Bucket, Site
-from tests.unit.action.test_status_of_backups import make_action
 from tests.unit.module_utils.recovery.exporting import test_export
 from tests.unit.module_utils.recovery.restore.stored.test_other_logs import (
     PLAN,
@@ -68,10 +67,11 @@ def test_a_local_backup_is_not_called_everything_beside_an_unread_repository() -
 
 
 def test_a_second_restore_of_latest_offers_what_the_first_has_left_out() -> None:
-    params = {"backup": "latest", "until": "", "source": "orders", "stored": {"others": [OTHER, OTHER | {"name": ""}]}}
+    stored: t.Any = {"others": [OTHER, OTHER | {"name": ""}]}
+    request = RestoreRequest("orders", source_cluster="orders")
     nodes = {"es1/db": {"history": f"{OLD['name']}@200@20200102T120000Z"}}
     with mock.patch.object(time, "time", return_value=1578009660), pytest.raises(ServiceError) as refusal:  # after NEW
-        make_action(es_backup_find)._find_latest(params, lookup.Places({"es1": [NEW | nodes["es1/db"]]}), nodes)
+        backup_choice._find_latest(request, stored, lookup.Places({"es1": [NEW | nodes["es1/db"]]}), nodes)
     assert [find_names(remedy) for remedy in refusal.value.remedies] == [["other"], [NEW["name"]]]
 
 
@@ -182,9 +182,7 @@ def test_a_backup_that_was_given_up_is_no_source_for_a_time(bucket: Bucket, site
     (spare := site.copy("spare")).write("test")
     spare.back_up()
     site.claim()
-    found = stored_task.find_stored_point(
-        {"repository": bucket.settings, "cluster": "orders", "target": "orders"}, bucket.tell_time()
-    )
+    found = stored_task.find_stored_point(stored_task.Access("orders", bucket.settings), bucket.tell_time())
     assert [("spare" in each["name"], each["version"]) for each in found.backups] == [(False, "26.1.0")]
 
 

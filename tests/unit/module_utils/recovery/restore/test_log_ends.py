@@ -9,10 +9,11 @@ import shutil
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, lookup
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import candidates
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import cut_task
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import candidates, restorable
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import LogQuery
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_task
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import restore_commands
+from tests.doubles.calls import call_here
 from tests.unit.module_utils.recovery.restore import test_readme
 from tests.unit.module_utils.recovery.restore.test_readme import HOSTS, Bucket, Cluster, Site, at, spell
 
@@ -38,8 +39,8 @@ def show(bucket: Bucket, cluster: Cluster, logs: dict[str, Site], unread: str = 
     for host in HOSTS:
         for directory, each in logs.items():
             shutil.copytree(each.db, cluster.db[host] / directory, dirs_exist_ok=True)
-        given = {"data": [str(cluster.db[host])]}
-        ends[host] = {} if host == unread else cut_task.list_ends(given)
+        query = LogQuery("orders", str(cluster.folder / "none"), [str(cluster.db[host])])
+        ends[host] = None if host == unread else call_here(restorable.describe, query).ends
     stored = bucket.ask("check_stored") if cluster.repository else {}
     for backup in () if stored else bucket.root.glob("backups/*"):
         stored_task.receive(cluster.open_store("es1"), backup.name, bucket.settings, "")

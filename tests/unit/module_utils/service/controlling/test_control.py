@@ -51,7 +51,7 @@ class Host:
     kind, version, unit, effective, resets = "database", "24.10.4", None, "the options", True
     main, active, printed, seen, listens, is_let_in = MAIN, True, "", Readiness("", ANSWER), True, False
     node_commands = managers = ignored = exits = contradictions = reasons = faults = deep_faults = lost = ()
-    removed = False
+    removed, block = False, None
     nodes, opened, works_until, last_pid = (PLACE,), ("db",), 0, MAIN
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -131,6 +131,7 @@ class Host:
             "find": lambda command: list(self.alive) if command == (self.node_commands or [["node"]])[-1] else [],
             "wait_for_stop": lambda *_given: False,
             "list_dependants": list,
+            "allow_starts": bool,
             "let_in_later": list,
             "report_corruption": lambda faults: Problem("data-corrupt", faults[0], ""),
             "wait_until_joined": lambda problem, _work: self.done.append(problem()),

@@ -132,4 +132,4 @@ def test_a_file_that_cannot_be_moved_brings_the_new_version_back(
 
 @pytest.mark.parametrize(("new", "old", "says"), [(V261, V260, True), (V260, V24, False), (V260, "26.0.3", False)])
 def test_only_a_return_that_rebuilds_the_file_is_announced(new: str, old: str, says: bool) -> None:
-    assert ("save its schemas first" in secondary_indexes.describe_going_back(new, old)) is says
+    assert ("cannot be registered again" in secondary_indexes.describe_going_back(new, old)) is says

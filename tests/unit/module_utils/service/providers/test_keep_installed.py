@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import time
 import typing as t
 from pathlib import Path
@@ -47,11 +48,18 @@ class Host:
         self.config.write_text("Db: /data\nInsecure: true\n")
         self.systemd, self.hidden, self.warnings = Systemd(self.units), [], []
         monkeypatch.setattr(systemd, "UNITS", self.units)
-        monkeypatch.setattr(programs, "run", self.systemd.run)
+        monkeypatch.setattr(programs, "run", self._run_program)
         monkeypatch.setattr(atomic, "sync_tree", lambda _path: None)
         monkeypatch.setattr(procfs, "all_pids", list)
         monkeypatch.setattr(task.signal, "signal", lambda *_given: None)
         monkeypatch.setattr(control.Control, "bring_to", lambda service, _state, result: self._install(service, result))
+
+    def _run_program(self, argv: t.Sequence[str], **how: object) -> tuple[int, str, str]:
+        """A server has the version in its path, or else that of the usual task."""
+        if argv[1] != "--version":
+            return self.systemd.run(argv, **how)
+        found = re.search(r"/(\d+\.\d+\.\d+)/", argv[0])
+        return 0, f"EventStoreDB version {found[1] if found else '24.10.14'}.0", ""
 
     def _install(self, service: control.Control, result: Outcome) -> Outcome:
         self.running = service.running

@@ -261,3 +261,14 @@ def test_an_init_script_whose_node_has_crashed_is_run_again(host: Systemd, monke
         monkeypatch.setattr(procfs, "all_pids", pids.copy)
         SystemdProvider(replace(NODE, run_dir=host.units / "run")).start()
         assert host.told[-1] == verb
+
+
+def test_the_run_directory_that_a_managers_unit_names_exists_before_the_next_boot(host: Systemd) -> None:
+    manager = {"kind": "manager", "run_dir": host.units / "run"}
+    for _is_the_unit_there in (False, True):
+        assert host.install(check=True, **manager).changed
+        assert not (host.units / "run/es").exists()
+        assert host.install(**manager).changed
+        host.state["FragmentPath"] = str(host.unit)
+        assert not host.install(**manager).changed
+        (host.units / "run/es").rmdir()

@@ -128,7 +128,8 @@ ProtectSystem=full
 """
 
 # What the command does is in test_boot.py, and that systemd reads it back is tested below.
-CHECK = f"ExecStartPre={quote_command(make_check('/etc/eventstore/database.yaml'))}"
+DROP_INS = f"/etc/systemd/system/{DATABASE.name}.service.d"
+CHECK = f"ExecStartPre={quote_command(make_check('/etc/eventstore/database.yaml', (), DROP_INS))}"
 
 SANDBOX = """\
 NoNewPrivileges=yes
@@ -311,7 +312,7 @@ def test_systemd_finds_no_fault_in_the_unit_of_a_node_of_today(tmp_path):
 @with_systemd
 def test_systemd_reads_the_check_of_the_data_as_it_is_and_before_the_start(tmp_path):
     argv = ("/bin/echo", "--config", "/etc/a node's/100%.yaml")
-    check = make_check(argv[2])
+    check = make_check(argv[2], argv, "/etc/systemd/system/es-x.service.d")
     assert commands(tmp_path, Definition(name="es-x", kind="database", argv=argv)) == [check, list(argv)]
 
 

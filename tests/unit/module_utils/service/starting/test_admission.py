@@ -31,7 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.startin
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
-from tests.doubles.gossip.answers import HEALTHY, cluster_of, node
+from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, node
 from tests.doubles.waited_time import WaitedTime
 from tests.unit.module_utils.service.starting.test_start_conditions import (
     ALL_DOWN,
@@ -63,12 +63,21 @@ class Host:
 
     def __init__(self, root: Path, clock: WaitedTime) -> None:
         self.root, self.clock, self.answers, self.keeps_down = root, clock, ONE_DOWN, False
+        self.size = 3
         self.nodes: list[Node] = []
         self.done: list[str] = []
         self.occasions: list[StartReason] = []
 
+    def make_room(self, third: str = "") -> None:
+        """Make it a cluster of seven, whose quorum runs without n3 to n5. ``third``: the state of n3, if it answers."""
+        states = ["Master", "Slave", third or "Slave dead", "Slave dead", "Slave dead", "Slave", "Slave"]
+        words, self.size = cluster_of(*states), len(states)
+        self.answers = [node(number, REFUSED if "dead" in state else words) for number, state in enumerate(states, 1)]
+
     def add(self, number: int = 3, mark: Mark | None = MARK, **facts: t.Any) -> Place:
-        at = replace(PLACES[number], config=f"{self.root}/n{number}.yaml", db=f"{self.root}/n{number}")
+        at = replace(
+            place(f"10.0.0.{number}", self.size), config=f"{self.root}/n{number}.yaml", db=f"{self.root}/n{number}"
+        )
         Path(at.db).mkdir()
         if not facts.get("is_new"):
             Path(f"{at.config}.data").write_text(f"{at.db}\n")
@@ -78,7 +87,7 @@ class Host:
         return at
 
     def admit(self, *, empty: bool = False, check: bool = False, alone: bool = False, **cluster: t.Any) -> Admission:
-        given = {"name": "c", "endpoints": ENDPOINTS, "cluster_size": 3, "data": BOTH, "wait": 2, "stall": 4}
+        given = {"name": "c", "endpoints": ENDPOINTS, "cluster_size": self.size, "data": BOTH, "wait": 2, "stall": 4}
         peers = None if alone else ClusterClient(given | cluster)
         return Admission(
             self, peers, service="es", version="5.0.11", is_manager=True, start_empty=empty, check_mode=check
@@ -211,10 +220,10 @@ def test_a_manager_starts_at_once_and_its_new_node_with_the_quorum(host: Host, h
     assert (history_marker.read_directory(new.config), host.clock.now) == (None, 0 if has_quorum else 3)
 
 
-def test_a_node_with_sound_data_starts_without_asking_the_others(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.delattr(query, "ask")
+def test_a_node_with_sound_data_starts_at_once_without_the_others(host: Host) -> None:
     host.add()
-    assert host.decide(empty=True).list_unfit() == []
+    host.answers = ALL_DOWN
+    assert (host.decide(empty=True).list_unfit(), host.clock.now) == ([], 0)
 
 
 def test_a_foreign_service_starts_no_unfit_data_even_with_start_empty(host: Host) -> None:
@@ -267,6 +276,7 @@ def test_the_operation_releases_its_hold_before_the_start(host: Host) -> None:
 
 
 def test_a_dry_run_reports_and_changes_nothing(host: Host) -> None:
+    host.make_room()
     lost, corrupt = host.add(3, **LOST), host.add(4, **CORRUPT)
     holds.acquire(lost.config, "restore", "ann")
     holds.note_restore(lost.config, "b@1")
@@ -278,6 +288,7 @@ def test_a_dry_run_reports_and_changes_nothing(host: Host) -> None:
 
 
 def test_start_empty_moves_only_unfit_data_aside(host: Host) -> None:
+    host.make_room()
     host.add(3, **LOST)
     unfit, sound, result = host.add(4, is_half_restored=True, **LOST), host.add(5), Outcome()
     admission = host.decide(empty=True)
@@ -304,10 +315,10 @@ def test_a_node_that_exits_keeps_its_data_without_start_empty_or_quorum(host: Ho
 def test_a_node_that_answers_keeps_its_data_if_the_exit_may_be_that_of_another(
     host: Host, state: str, has_sibling: bool, is_damaged: bool
 ) -> None:
+    host.make_room(state)
     at = host.add()
     if has_sibling:
         host.add(4, data=None)
-    host.answers = answer("Master", "Slave", state) if state else ONE_DOWN
     assert host.decide(empty=True).list_damaged() == ([at] if is_damaged else [])
 
 
@@ -345,6 +356,7 @@ def test_an_emptied_or_repaired_node_must_join(
 
 
 def test_a_node_without_its_data_is_unguarded_only_during_a_start_with_start_empty(host: Host) -> None:
+    host.make_room()
     lost = host.add(3, **LOST)
     host.add(4)
     host.keeps_down = True
@@ -357,6 +369,7 @@ def test_a_node_without_its_data_is_unguarded_only_during_a_start_with_start_emp
 
 
 def test_only_the_note_of_data_that_are_gone_is_given_up(host: Host) -> None:
+    host.make_room()
     history_marker.forget_directory(host.add(3, **LOST).config)
     host.add(4, **CORRUPT)
     host.start(host.decide(empty=True))
@@ -555,7 +568,7 @@ def test_a_restart_makes_a_cluster_of_one_only_of_the_last_node(
 def test_a_start_removes_the_copy_of_a_hold_that_an_earlier_release_has_ended(host: Host) -> None:
     at = host.add()
     holds.acquire(at.config, "migrate", "ann")
-    holds.locate_hold(at.config).unlink()
+    holds.locate_hold(at.config).rename(holds.locate_copy(at.config))
     Path(at.config).touch()
     for check in (True, False):
         assert host.start(host.decide(check=check)) == (False, False)

@@ -6,6 +6,7 @@ from __future__ import annotations
 import os
 import shutil
 import subprocess
+import typing as t
 from pathlib import Path
 
 import pytest
@@ -16,10 +17,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     history_marker,
     identity,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import boot, holds
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
 from tests.doubles.database import Database
-from tests.kills import each_kill
+from tests.support.kills import each_kill
 
 
 @pytest.fixture
@@ -62,6 +65,105 @@ def test_an_unreadable_file_is_not_reported_as_damaged(tmp_path: Path, config: s
     (tmp_path / name).chmod(0o700)
     assert done.returncode == 1
     assert done.stderr.startswith(f"{tmp_path / name} cannot be read by the account ")
+
+
+def check_options(config: str, text: str, *more: t.Any, **variables: str) -> subprocess.CompletedProcess[str]:
+    """Run the unit's check with these options, in which HERE stands for the directory of the configuration."""
+    here = os.path.dirname(config)
+    Path(config).write_text(text.replace("HERE", here))
+    environment = {"PATH": os.environ["PATH"], **{name: it.replace("HERE", here) for name, it in variables.items()}}
+    return subprocess.run(boot.make_check(config, *more), env=environment, capture_output=True, text=True, check=False)
+
+
+@pytest.mark.parametrize(
+    ("text", "variables"),
+    [
+        ("Db: HERE/new\n", {}),
+        ("ClusterSize: 3\r\ndb:  'HERE/a new one'  # was HERE/data\r\n", {}),
+        ('# Db: HERE/data\nDb: "HERE/new"\nMemDb: false\nDbLogFormat: V2\n', {}),
+        ("Db: HERE/copy\n", {}),
+        ("ClusterSize: 3\n", {}),
+        ("Db: HERE/data\nMemDb: True\n", {}),
+        ("Db: HERE/data\n", {"EVENTSTORE_DB": "HERE/new"}),
+        ("Db: HERE/data\n", {"KURRENTDB_MEM_DB": "true"}),
+    ],
+)
+def test_a_unit_does_not_start_a_node_whose_options_name_other_data(
+    tmp_path: Path, config: str, text: str, variables: dict[str, str]
+) -> None:
+    shutil.copytree(tmp_path / "data", tmp_path / "copy")  # which may be out of date
+    done = check_options(config, text, **variables)
+    assert (done.returncode, f"This node had its data in {tmp_path}/data, but" in done.stderr) == (1, True)
+
+
+@pytest.mark.parametrize(
+    ("text", "variables"),
+    [
+        ("Db: HERE/data\n", {}),
+        ("Db: HERE/link/ # a link\nMemDb: false\n", {}),
+        ("Db: 'HERE/data'\r\n", {"EVENTSTORE_DB": ""}),
+        ("Db: HERE/new\n", {"KURRENTDB_DB": "HERE/data"}),
+        ("Db: HERE/data\nMemDb: true\n", {"EVENTSTORE_MEM_DB": "false"}),
+        # The shell cannot be sure of the following, and a doubt must not keep a cluster down.
+        ("Db: HERE/new\n", {"EVENTSTORE_DB": "${env:OTHER}"}),
+        ("Db:\n  HERE/data\n", {}),
+        ("\ufeffDb: HERE/data\n", {}),
+        ('{"Db": "HERE/data"}\n', {}),
+        ("KurrentDB:\n  Db: HERE/data\n", {}),
+        ("Db: HERE/data\ndb: HERE/new\n", {}),
+        ('Db: "HERE/d\\x61ta"\n', {}),
+    ],
+)
+def test_a_unit_starts_a_node_whose_options_may_name_its_data(
+    tmp_path: Path, config: str, text: str, variables: dict[str, str]
+) -> None:
+    (tmp_path / "link").symlink_to("data")
+    done = check_options(config, text, **variables)
+    assert (done.returncode, done.stderr) == (0, "")
+
+
+def test_a_node_without_the_option_may_have_its_data_in_a_default_directory(
+    tmp_path: Path, config: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)  # as a unit runs in the directory of the program
+    assert check_options(config, "ClusterSize: 3\n").returncode == 0
+    assert "for db in /var/lib/eventstore /var/lib/kurrentdb " in boot.make_check(config)[2]
+
+
+@pytest.mark.parametrize("text", ["ClusterSize: 3\n", "Db: HERE/new\n"])
+def test_the_options_are_not_compared_if_a_json_file_may_override_them(
+    tmp_path: Path, config: str, monkeypatch: pytest.MonkeyPatch, text: str
+) -> None:
+    (tmp_path / "program/config").mkdir(parents=True)
+    monkeypatch.chdir(tmp_path / "program")
+    Path("config/own.json").write_text('{"KurrentDB": {"DbLogFormat": "V2"}}')
+    assert check_options(config, text).returncode == 1
+    Path("config/own.json").write_text(f'{{"EventStore": {{"Db": "{tmp_path}/data"}}}}')
+    assert check_options(config, text).returncode == 0
+
+
+def test_a_start_by_the_collection_lets_the_unit_use_data_that_were_copied(tmp_path: Path, config: str) -> None:
+    shutil.copytree(tmp_path / "data", tmp_path / "new")
+    data.follow(Place(config, str(tmp_path / "new"), "", False, "Db"))
+    assert check_options(config, "Db: HERE/new\n").returncode == 0
+
+
+def test_a_node_that_has_never_written_may_get_another_directory(tmp_path: Path, config: str) -> None:
+    (tmp_path / "data/writer.chk").write_bytes(bytes(8))
+    assert check_options(config, "Db: HERE/new\n").returncode == 0
+
+
+def test_the_options_are_not_compared_if_a_command_line_may_override_them(tmp_path: Path, config: str) -> None:
+    def starts_with(argv: list[str]) -> bool:
+        return check_options(config, "Db: HERE/new\n", argv, str(tmp_path)).returncode == 0
+
+    (tmp_path / "es_service.conf").write_text(f"{systemd.MARK}[Service]\nExecStart=\nExecStart=/bin/node\n")
+    (tmp_path / "limits.conf").write_text("[Service]\nLimitNOFILE=65536\n")
+    assert not starts_with(["node", "--db-log-format", "V2"])
+    assert starts_with(["node", "--db", "/data"])
+    assert starts_with(["node", "--db=/data"])
+    (tmp_path / "own.conf").write_text("[Service]\nExecStart=\nExecStart=/bin/script\n")
+    assert starts_with(["node"])
 
 
 def test_a_crash_while_the_mark_changes_keeps_no_node_down(tmp_path: Path, config: str) -> None:

@@ -30,6 +30,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.startin
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import Hold
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place, make_place
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.survey import (
+    Question,
+    Survey,
+    Unanswered,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, node
@@ -37,6 +42,8 @@ from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, node
 ONE_DOWN = [node(1, HEALTHY), node(2, HEALTHY), node(3, REFUSED)]
 ALL_DOWN = [node(number, REFUSED) for number in (1, 2, 3)]
 LEADERLESS = [*(node(number, cluster_of("Unknown", "Unknown", "Unknown dead")) for number in (1, 2)), node(3, REFUSED)]
+UNLISTED = cluster_of("Master", "Slave dead", "Slave dead", "Slave")  # 10.0.0.4 has the place of n2
+BESIDE_UNLISTED = [node(1, UNLISTED), node(2, REFUSED), node(3, REFUSED)]
 ENDPOINTS = [
     {"name": f"n{number}", "host": f"es{number}", "kind": "database", "address": f"10.0.0.{number}:2113"}
     for number in (1, 2, 3)
@@ -136,6 +143,7 @@ REFUSED_STARTS = {
         Start(REPLICA, {"data": {"n3": True}, "cluster_size": 2}),
     ),
     "one too many": ("surplus-node", Start(replace(SOUND, place=place(size=1)))),
+    "new, beside a voter that the inventory lacks": ("surplus-node", Start(NEW, {"new": "c"}, [BESIDE_UNLISTED])),
     "shrinks too far": (
         "surplus-node",
         Start(replace(SOUND, place=place(size=1)), occasion=StartReason.RESTART, size_before=3),
@@ -167,6 +175,13 @@ ALLOWED_STARTS = {
     "new, a follower is corrupt": Start(NEW, {"corrupt": ["n2"]}),
     "with its data, the leader is corrupt": Start(SOUND, {"corrupt": ["n1"]}),
     "as ever": Start(SOUND),
+    "with its data, beside a voter that the inventory lacks": Start(SOUND, sweeps=[BESIDE_UNLISTED]),
+    "new, beside a host that leaves": Start(NEW, {"new": "c", "gone": ["10.0.0.4"]}, [BESIDE_UNLISTED]),
+    "new, with the override": Start(NEW, {"new": "c", "override": "c"}, [BESIDE_UNLISTED]),
+    "new, beside a dead entry": Start(
+        NEW,
+        sweeps=[[*(node(n, cluster_of("Master", "Slave", "Slave dead", "Slave dead")) for n in (1, 2)), ALL_DOWN[2]]],
+    ),
     "by its operation": Start(HELD, {"hold": "patch", "hold_owner": "ann@laptop:17:es3"}),
     "released": Start(HELD, {"release_hold": True}),
     "a restore brings the data": Start(LOST, {"hold": "restore"}, occasion=StartReason.HOLD),
@@ -434,6 +449,9 @@ def make_fourth_node(*, is_replica: bool) -> Node:
         (make_case(SURPLUS, cluster=None), ""),
         (make_case(SURPLUS, cluster=make_cluster(members=[])), ""),
         (make_case(SURPLUS, cluster=make_cluster(is_overridden=True)), ""),
+        (make_case(make_fourth_node(is_replica=False), is_manager=True), "surplus-node"),
+        (make_case(runs(make_fourth_node(is_replica=False)), is_manager=True), ""),
+        (make_case(make_fourth_node(is_replica=False), cluster=None, survey=Survey(None, "c")), "surplus-node"),
         (make_case(SURPLUS, is_manager=True), ""),
         (make_case(SURPLUS, occasion=RUNNING, size_before=3), ""),
         (make_case(SURPLUS, occasion=RESTART), ""),
@@ -461,3 +479,77 @@ def test_a_restart_with_a_smaller_size_must_not_allow_two_leaders(occasion: Star
 def test_a_migration_holds_a_node_that_cannot_start_and_its_dry_run_refuses_it(is_check: bool) -> None:
     start = Start(SOUND, {"hold": "migrate"}, occasion=StartReason.HOLD, obstacles=["port"], is_check=is_check)
     assert bool(decide(start)) == is_check
+
+
+def test_a_node_whose_place_is_taken_names_the_host_to_switch_off() -> None:
+    words = cluster_of("Master", "Slave", "Slave dead", "Slave")
+    refusal = decide(Start(SOUND, sweeps=[[node(1, words), node(2, words), node(3, REFUSED)]]))
+    assert "switch off 10.0.0.4" in str(refusal)
+
+
+def test_each_node_of_a_manager_needs_a_place() -> None:
+    two = [replace(SOUND, place=place(f"10.0.0.{number}")) for number in (4, 5)]
+    words = cluster_of("Master", "Slave", "Slave dead")
+    answers = [node(1, words), node(2, words), node(3, REFUSED)]
+    assert find_refusal_code(make_case(two[0], is_manager=True), answers) == ""
+    assert find_refusal_code(make_case(*two, is_manager=True), answers) == "surplus-node"
+
+
+def test_the_nodes_of_managers_count_with_the_sizes_that_playbook_scale_knows() -> None:
+    views = [node(number, HEALTHY) for number in (1, 2, 3)]
+    larger = [replace(view, target=replace(view.target, cluster_size=5)) for view in views]
+    case = make_case(replace(SOUND, place=place("10.0.0.4")), is_manager=True)
+    assert [find_refusal_code(case, answers) for answers in (views, larger)] == ["surplus-node", ""]
+
+
+def test_a_node_on_all_addresses_is_not_counted_twice_right_after_its_stop() -> None:
+    case = make_case(replace(SOUND, place=place("0.0.0.0")), cluster=None, survey=Survey(None, "c"))
+    assert find_refusal_code(case, ONE_DOWN) == ""
+
+
+def start_unseen(monkeypatch: pytest.MonkeyPatch, own: Node, survey: Survey, *sweeps: t.Any) -> str:
+    """Start n3 in a task without the option cluster. Return "asks", the code of its refusal, or nothing."""
+    left = list(sweeps)
+    monkeypatch.setattr(query, "ask", lambda *_asked: left.pop(0) if left[1:] else left[0])
+    files = MagicMock(keeps_down=False, look=lambda _occasion: [own])
+    files.find_peers.return_value = ClusterClient({"endpoints": ENDPOINTS})
+    files.pose_question.return_value = Question(3, 1, [], [], [], {})
+    options = {"service": "es", "version": "4.1.4", "is_manager": False, "start_empty": False, "check_mode": False}
+    try:
+        Admission(files, None, survey=survey, **options).decide(START)
+    except Unanswered:
+        return "asks"
+    except ServiceError as refusal:
+        return refusal.codes[0] if "add cluster: {new: c} to the task" in str(refusal) else "lacks the way out"
+    return ""
+
+
+@pytest.mark.parametrize(
+    ("own", "survey", "sweeps", "expected"),
+    [
+        pytest.param(NEW, Survey(None, "c", wait_s=60), COMING, "asks", id="no quorum, and it does not wait for one"),
+        pytest.param(NEW, Survey(None, "c"), [ONE_DOWN], "", id="the seeds have quorum"),
+        pytest.param(SOUND, Survey(None, "c"), [ALL_DOWN], "", id="it has data"),
+        pytest.param(NEW, Survey(None, "c", is_new=True), [ALL_DOWN], "", id="confirmed"),
+        pytest.param(NEW, Survey({"a": False, "b": False}, "c"), [ALL_DOWN], "", id="a first deployment"),
+        pytest.param(NEW, Survey({}, "c"), [ALL_DOWN], "", id="the service runs all voters"),
+        pytest.param(NEW, Survey({"a": False, "b": None}, "c"), [ALL_DOWN], "start-empty", id="one is off"),
+        pytest.param(NEW, Survey({"a": False, "b": True}, "c", stall_s=60), COMING, "start-empty", id="one has data"),
+        pytest.param(NEW, Survey({"a": True, "b": True}, "c", stall_s=60), COMING, "", id="two are starting"),
+    ],
+)
+def test_without_preflight_an_empty_voter_needs_a_quorum_or_a_look_at_the_other_hosts(
+    monkeypatch: pytest.MonkeyPatch, own: Node, survey: Survey, sweeps: t.Any, expected: str
+) -> None:
+    assert start_unseen(monkeypatch, own, survey, *sweeps) == expected
+
+
+@pytest.mark.parametrize(("sibling", "has_data"), [(NEW, False), (SOUND, True)])
+def test_the_question_tells_of_the_other_nodes_of_a_manager(sibling: Node, has_data: bool) -> None:
+    files = MagicMock(keeps_down=True, look=lambda _occasion: [NEW, replace(sibling, place=place("10.0.0.2"))])
+    files.find_peers.return_value = None
+    files.pose_question.return_value = Question(3, 2, [], [], [], {})
+    options = {"service": "es", "version": "4.1.4", "is_manager": True, "start_empty": False, "check_mode": False}
+    with pytest.raises(Unanswered) as asked:
+        Admission(files, None, survey=Survey(None, "c"), **options).decide(START)
+    assert asked.value.question.has_data is has_data

@@ -308,12 +308,19 @@ def test_maintenance_needs_all_other_voters_and_no_replica(seen, going, away):
     assert [problem.text.partition(" not in sync")[0] for problem in found] == away
 
 
-@pytest.mark.parametrize(("dissenter", "is_named"), [(4, True), (3, False)])
-def test_a_replica_that_alone_disagrees_is_named(dissenter: int, is_named: bool) -> None:
-    other = {**REPLICA, "10.0.0.2": "Follower dead"}
-    seen = cluster(*(node(number, other if number == dissenter else REPLICA) for number in (1, 2, 3, 4)))
-    (problem,) = (each for each in conditions.find_refusals([seen], stop(1)) if each.code == "disagree")
-    assert ("repair the network of the replicas (n4), or stop them" in problem.hint) is is_named
+@pytest.mark.parametrize(
+    ("dissenter", "opinion", "expected"),
+    [
+        (4, {"10.0.0.2": "Follower dead"}, set()),
+        (3, {"10.0.0.4": "ReadOnlyReplica dead"}, set()),
+        (3, {"10.0.0.2": "Follower dead"}, {"disagree"}),
+    ],
+)
+def test_only_the_voters_must_agree_and_only_on_voters(
+    dissenter: int, opinion: dict[str, str], expected: set[str]
+) -> None:
+    seen = cluster(*(node(number, REPLICA | opinion if number == dissenter else REPLICA) for number in (1, 2, 3, 4)))
+    assert codes([seen], stop(1)) == expected
 
 
 def test_a_replica_that_is_cut_off_does_not_know_whether_the_voters_are_in_sync() -> None:

@@ -339,3 +339,62 @@ def test_a_replica_that_is_cut_off_from_the_voters_prevents_no_switchover() -> N
     )
     assert handover.await_switchover(replay(before), "host1", (), wait_s=0)[1:] == (KEYS[1:], "")
     assert handover.hand_over(replay(before, after), lambda *_request: None).after == "node2"
+
+
+class HungLeader(Cluster):
+    """The disk of node 1 hangs, beside a replica that holds on to it for ``attached_s``, as on real 24.10 and 26.1.
+
+    Meanwhile all list node 1 as a live leader, and elect every 3 s. Then it is a dead leader until one more election.
+    """
+
+    def __init__(self, clock: SimpleNamespace, attached_s: float, *elects: int, is_curable: bool = True) -> None:
+        super().__init__(*elects)
+        self.clock, self.attached_s, self.is_curable, self.is_stale = clock, attached_s, is_curable, True
+
+    def look(self) -> view.ClusterView:
+        if self.master == 1:
+            return see("Leader", "Follower", "Follower", "ReadOnlyReplica")
+        epoch = self.epoch + int(min(self.clock.seconds, self.attached_s) / 3)
+        voters = [f"{'Leader' if number == self.master else 'Follower'} epoch={epoch}" for number in (2, 3)]
+        hung = ("Leader" if self.is_stale else "Unknown") + " dead" * (self.clock.seconds >= self.attached_s)
+        first, *others = see(hung, *voters, "ReadOnlyReplica").views
+        return view.ClusterView([view.read(first.target, answers.FROZEN, info("Unknown", "24.10.4")), *others], 3)
+
+    def post(self, node: view.ServerView, path: str) -> None:
+        if path == handover.RESIGN and self.master != 1 and self.clock.seconds >= self.attached_s:
+            self.is_stale = not self.is_curable
+        super().post(node, path)
+
+    def move(self, *to: int) -> handover.Result:
+        wanted = [KEYS[number - 1] for number in to]
+        return handover.hand_over(self.look, self.post, wanted, needs_sole_leader=True)
+
+
+@pytest.mark.parametrize("attached_s", [2, 88, 150])
+def test_one_more_election_removes_a_hung_leader_from_the_gossip(clock: SimpleNamespace, attached_s: int) -> None:
+    cluster = HungLeader(clock, attached_s, 2, 3)
+    done = cluster.move()
+    assert (done.after, done.resigned, cluster.is_stale) == ("node3", 2, False)
+    assert done.warnings[0].startswith("node1 does not follow node2")
+    assert clock.seconds < attached_s + 30
+
+
+def test_the_wanted_node_leads_after_that_election(clock: SimpleNamespace) -> None:
+    cluster = HungLeader(clock, 2, 2, 3, 3, 2)
+    assert (cluster.move(2).after, cluster.elects, cluster.is_stale) == ("node2", [], False)
+
+
+def test_a_second_leader_in_the_gossip_is_removed_although_the_wanted_node_leads(clock: SimpleNamespace) -> None:
+    cluster = HungLeader(clock, 0, 2)
+    cluster.master = 2
+    assert (cluster.move(2).resigned, cluster.is_stale) == (1, False)
+
+
+def test_a_switchover_fails_while_the_gossip_lists_two_leaders(clock: SimpleNamespace) -> None:
+    with pytest.raises(ServiceError, match="the gossip also lists node1 as leader") as refusal:
+        HungLeader(clock, 2, 2, 3, 2, 3, is_curable=False).move()
+    assert refusal.value.codes == ("no-one-master",)
+
+
+def test_the_switchover_before_a_stop_makes_no_further_election(clock: SimpleNamespace) -> None:
+    assert HungLeader(clock, 2, 2).hand_over().resigned == 1

@@ -399,6 +399,19 @@ def test_a_pause_while_the_lease_is_renewed(sweeps, lent, boottime):
             permitted.confirm()
 
 
+def test_a_refusal_of_each_last_look_is_not_called_a_pause(sweeps, monkeypatch):
+    def attempt(_claim, _others):
+        sweeps[0][:] = [ONE_DOWN, WHOLE]
+        return []
+
+    sweeps[0][:] = [WHOLE]
+    monkeypatch.setattr(permission.Claim, "attempt", attempt)
+    with permission.permit(cluster(), NODE2, hold_s=10, check_mode=False) as permitted:
+        with pytest.raises(ServiceError) as refused:
+            permitted.confirm()
+        assert "no-majority" in refused.value.codes
+
+
 def test_who_is_paused_again_and_again_does_not_stop(sweeps, lent, boottime):
     sweeps[0][:] = [WHOLE]
     with permission.permit(cluster(DATABASES + MANAGERS), NODE2, hold_s=10, check_mode=False) as permitted:

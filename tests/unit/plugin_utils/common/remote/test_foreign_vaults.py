@@ -14,7 +14,7 @@ from ansible.parsing.vault import VaultLib, VaultSecret
 from ansible.vars.hostvars import HostVars
 from ansible.vars.manager import VariableManager
 
-from ansible_collections.eventstore.cluster.plugins.filter.es_without_lost import es_without_lost
+from ansible_collections.eventstore.cluster.plugins.filter.es_hosts import es_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster import endpoint_hosts
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.task import Inventory
@@ -45,4 +45,4 @@ def test_a_request_is_routed_through_the_host_of_its_endpoint(hostvars: t.Any) -
 
 
 def test_a_play_finds_its_hosts(hostvars: t.Any) -> None:
-    assert es_without_lost("eventstore", hostvars) == ["eventstore"]
+    assert es_hosts("eventstore", hostvars) == ["eventstore"]

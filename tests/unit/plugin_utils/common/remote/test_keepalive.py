@@ -48,6 +48,10 @@ def ask_ssh(connection: t.Any, *names: str) -> list[int]:
         ("ServerAliveCountMax 1", "", 10, 1),
         ("", "-o ServerAliveCountMax=3", 10, 3),
         ("", "-o ServerAliveInterval=0", 0, 6),
+        ("BatchMode yes", "", 10, 6),
+        ("", "-o BatchMode=yes", 10, 6),
+        ("ServerAliveInterval 40", "-o BatchMode=yes", 40, 3),
+        ("ServerAliveInterval 300", "-o BatchMode=yes", 300, 3),
     ],
 )
 def test_the_settings_of_the_user_win(tmp_path: Path, config: str, arguments: str, interval: int, count: int) -> None:

@@ -56,6 +56,8 @@ class Machine:
         self.hello()
         if work == "knock":
             return [self.reach[endpoint] for endpoint in asked["endpoints"]]
+        if work == "lookup":
+            return [endpoint.host for endpoint in NODES.values()]
         if work == "send":
             return {"answer": relay.pack_record(client.Answer(200, "OK", {}, self.host.encode()))}
         return [relay.pack_record(seen_by(self.host, self.reach, request.endpoint)) for request in asked["requests"]]
@@ -221,3 +223,56 @@ def test_a_change_is_not_sent_again_through_another_machine(network):
     with pytest.raises(GossipError, match="no answer through es1: Broken pipe"):
         way.send(RESIGN)
     assert [machine.asked for machine in network.machines.values()] == [["send", "send"], [], []]
+
+
+@pytest.mark.parametrize(("choice", "count"), [(router.AUTO, 3), (router.MACHINES, 3), (router.CONTROLLER, 0)])
+def test_a_machine_that_works_resolves_a_name_unless_only_the_controller_may_ask(network, choice, count):
+    network.machines["es1"].fault = "no route to host"
+    assert len(router.Router(network, choice).lookup(Endpoint("orders.test", 2113), 1.0)) == count
+
+
+LOGIN = {"Authorization": "Basic c2VjcmV0"}
+
+
+def send_password(network, monkeypatch, choice=router.AUTO, **changes) -> str:
+    """Return who has sent a request with a password."""
+    monkeypatch.setattr(client, "send_from_here", lambda _message: client.Answer(200, "OK", {}, b"controller"))
+    return router.Router(network, choice).send(RESIGN._replace(headers=LOGIN, **changes)).body.decode()
+
+
+def test_without_tls_a_password_goes_through_a_machine_and_nothing_else_does(network, monkeypatch):
+    assert network.askers() == ["controller"] * 3
+    network.user = LOGIN
+    assert (network.askers(), send_password(network, monkeypatch)) == (["es1"] * 3, "es1")
+    network.user = {}
+    assert network.askers() == ["controller"] * 3
+
+
+def test_a_password_needs_no_machine_with_tls_on_loopback_or_if_the_operator_says_so(network, monkeypatch):
+    monkeypatch.setattr(router.Display(), "warning", pytest.fail)
+    network.user, local = LOGIN, Endpoint("127.0.0.11", 2113)
+    network.reach[local] = OPEN
+    assert send_password(network, monkeypatch, endpoint=local) == "controller"
+    assert send_password(network, monkeypatch, router.CONTROLLER) == "controller"
+    assert network.askers(router.CONTROLLER) == ["controller"] * 3
+    network.tls = object()
+    assert (network.askers(), send_password(network, monkeypatch, tls=network.tls)) == (
+        ["controller"] * 3,
+        "controller",
+    )
+
+
+def test_a_password_is_withheld_while_the_machines_are_down(network, monkeypatch):
+    network.user = LOGIN
+    for machine in network.machines.values():
+        machine.fault = "down"
+    assert all(result.error and "-e eventstore_query_from=controller" in result.text for result in network.task())
+    with pytest.raises(GossipError, match="-e eventstore_query_from=controller"):
+        send_password(network, monkeypatch)
+
+
+def test_hosts_that_can_never_relay_get_the_password_from_the_controller_with_a_warning(network, monkeypatch):
+    warnings = []
+    monkeypatch.setattr(router.Display(), "warning", warnings.append)
+    network.machines = {}
+    assert (send_password(network, monkeypatch), warnings) == ("controller", [router.PLAIN])

@@ -6,8 +6,6 @@ from __future__ import annotations
 import shutil
 from pathlib import Path
 
-import pytest
-
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import UNKNOWN_HISTORY, History
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import losses
@@ -103,6 +101,5 @@ def test_a_restore_of_the_same_database_names_the_position() -> None:
     assert "another database" not in said
 
 
-@pytest.mark.parametrize("has_old_passwords", [True, False])
-def test_the_definitions_of_the_inventory_are_to_be_set_again(has_old_passwords: bool) -> None:
-    assert "eventstore.cluster.definitions`" in " ".join(advise_clients(512, has_old_passwords=has_old_passwords))
+def test_the_definitions_of_the_inventory_are_to_be_set_again() -> None:
+    assert "eventstore.cluster.definitions`" in " ".join(advise_clients(512))

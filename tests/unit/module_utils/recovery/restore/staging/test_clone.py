@@ -216,7 +216,7 @@ class Server:
         return self
 
     def log_in(self) -> None:
-        if self.users[self._user] != self._password:
+        if self.users.get(self._user) != self._password:
             raise GossipError("wrong password")
 
     def bring(self, wanted: list[Wanted], *, check: bool) -> dict[str, list[str]]:
@@ -235,3 +235,17 @@ def test_each_user_gets_a_new_password_or_cannot_log_in(monkeypatch: pytest.Monk
         clone.replace_users(mock.sentinel.node, ACCESS._replace(password=""))
     clone.replace_users(mock.sentinel.node, ACCESS)
     assert server.users == {"admin": "new", "app": "own", "ops": "disabled", "former": "absent", "newest": "disabled"}
+
+
+@pytest.mark.parametrize(("ours", "theirs"), [("ansible", "admin"), ("admin", "ansible")])
+def test_the_generated_login_may_have_another_user_in_the_backup(
+    ours: str, theirs: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    server = Server(monkeypatch)
+    server.users |= {"admin": "of the applications", theirs: "old"}
+    server._listed = [name for name in server.users if name != "newest"]
+    brought = mock.Mock(wraps=server.bring)
+    monkeypatch.setattr(server, "bring", brought)
+    clone.replace_users(mock.sentinel.node, ACCESS._replace(admin=Wanted(ours, "new")))
+    assert (server.users[ours], server.users[theirs]) == ("new", "disabled")
+    assert brought.call_args_list[0].args[0] == [Wanted(ours, "new", groups=["$admins"])]

@@ -259,8 +259,7 @@ def test_the_own_index_is_kept_only_if_it_fits_the_restored_log(pair: Pair, obst
         wanted.kept["epochs"] = {"another": 0}
     delta = pair.compare(wanted, keeps_index=obstacle != "unusable")
     assert (bool(delta.rewind), delta.indexed) == ((True, pair.at[2]) if obstacle == "none" else (False, 0))
-    assert delta.shared == (pair.at[7] if obstacle in ("none", "table is gone", "ahead of its log") else 0)
-    assert pair.compare(wanted, verify=True).shared == 0
+    assert delta.shared == pair.compare(wanted, verify=True).shared == (0 if obstacle == "other log" else pair.at[7])
 
 
 @pytest.mark.parametrize(("behind", "verify", "is_own"), [(0, False, True), (1, False, False), (0, True, False)])

@@ -21,9 +21,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import pro
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import full_copy
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import node_restore as operation
-from ansible_collections.eventstore.cluster.plugins.modules.internal.es_restore import ARGUMENTS
+from tests.doubles import restored_node
 from tests.doubles.database import TABLE, Database, back_up, sign
-from tests.kills import each_kill
+from tests.support.kills import each_kill
 
 Content = dict[str, bytes]
 
@@ -76,10 +76,9 @@ def expected(backup: Path) -> Content:
 
 
 def restore(data: Path, made: Backup, state: str = "restored", index: object = None) -> dict[str, t.Any]:
-    params = {name: option.get("default") for name, option in ARGUMENTS.items()}
-    params |= {"state": state, "data": str(data), "index": index and str(index), "version": made.version}
-    params |= {"backup": made.name, "path": str(made.path.parents[1]), "cluster": {"name": "orders"}}
-    return operation.run(operation.open_target(params), check=False)
+    places = {"data": str(data), "index": index and str(index), "path": str(made.path.parents[1])}
+    order = restored_node.make_order(version=made.version, backup=made.name, **places)
+    return restored_node.describe(operation.restore_backup(order, only_copies=state == "copied"))
 
 
 def test_each_disk_needs_space_for_what_comes_to_it(tmp_path: Path, made: Backup, monkeypatch) -> None:

@@ -25,12 +25,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
     node_restore,
     planner,
 )
-from ansible_collections.eventstore.cluster.plugins.modules.internal.es_restore import ARGUMENTS
-from tests.doubles import logs
+from tests.doubles import logs, restored_node
+from tests.doubles.cuts import make_query
 from tests.doubles.database import make_fault
 from tests.doubles.logs import Writer
-from tests.kills import each_kill
-from tests.simulation import reader
+from tests.faults.simulation import reader
+from tests.support.kills import each_kill
 from tests.unit.module_utils.recovery.restore.steps.test_cut_task import (
     BEFORE_DELETIONS,
     Machine,
@@ -54,22 +54,23 @@ class Host(Machine):
         asked, offers = self.params | {"backup": backup, "until": str(until)}, []
         if until is not None:
             offers = planner.list_equal_offers(
-                self.choose(until)["offer"], cut_task.survey(asked)["survey"], self.history
+                self.choose(until)["offer"], cut_task.survey(make_query(asked))["survey"], self.history
             )
-        return blueprint.describe(asked | {"offers": offers})
+        return blueprint.describe(make_query(asked), offers)._asdict()
 
-    def run(self, state: str, *, check: bool = False, **delta: object) -> dict[str, t.Any]:
-        params = {name: option.get("default") for name, option in ARGUMENTS.items()}
-        params |= {"state": state, "data": str(self.db), "history": self.history, "version": "26.1.0"}
-        params["index"] = self.index
-        how = {"is_local": True, "verify": False, "only_kept": False, "discard": False, "service": "", **delta}
-        return node_restore.run(
-            node_restore.open_target(params | {"cluster": {"name": "orders"}, "delta": how}), check=check
-        )
+    @property
+    def order(self) -> node_restore.Order:
+        return restored_node.make_order(data=str(self.db), index=self.index, history=self.history)
+
+    def stage(self, **how: t.Any) -> dict[str, t.Any]:
+        return restored_node.stage(self.order, **how)
+
+    def replace(self) -> dict[str, t.Any]:
+        return restored_node.describe(node_restore.replace(self.order))
 
     def restore(self, until: object = None, backup: str = "") -> Path:
-        self.run("copied", blueprint=self.describe(until, backup)["blueprint"], verify=bool(backup))
-        aside = Path(self.run("restored")["previous"])
+        self.stage(blueprint=self.describe(until, backup)["blueprint"], verify=bool(backup))
+        aside = Path(self.replace()["previous"])
         self.history = self.history.replace("@2027", "@2028")
         return aside
 
@@ -159,7 +160,7 @@ def test_a_derived_backup_links_the_chunks_that_an_earlier_backup_has(host: Host
 def test_going_back_needs_one_chunk_and_the_index_that_changes(host: Host) -> None:
     host.give(real("26.1.0", "after"))
     names, inode = sorted(host.db.rglob("*")), (host.db / FIRST).stat().st_ino
-    cost = host.run("copied", check=True, blueprint=host.describe(BEFORE_DELETIONS["26.1.0"])["blueprint"])["cost"]
+    cost = host.stage(check=True, blueprint=host.describe(BEFORE_DELETIONS["26.1.0"])["blueprint"])["cost"]
     assert sorted(host.db.rglob("*")) == names
     assert (cost["disks"][0]["needed"], cost["transfer"]) == (max(host.db.glob("chunk-*")).stat().st_size, 0)
     host.restore(BEFORE_DELETIONS["26.1.0"])
@@ -183,18 +184,15 @@ def test_a_scavenge_point_alone_spoils_the_index(tmp_path: Path) -> None:
     assert not blueprint.index_rewind.is_unspoiled(Log(writer.close()), cut)
 
 
-def test_going_forward_takes_the_old_index_and_sets_the_filter_back_to_the_fork(host: Host) -> None:
+def test_going_forward_takes_the_old_index_and_no_restore_keeps_the_filter(host: Host) -> None:
     host.give(real("26.1.0", "after"))
     events, entries = list(Log(host.db).read_events()), read_index(host.db)
     (host.db / FILTER).mkdir(exist_ok=True)
     checkpoint = host.db / FILTER / "streamExistenceFilter.chk"
     checkpoint.write_bytes(struct.pack("<q", events[-1].position))
     host.restore(events[100].position)
-    fork = read_checkpoint(host.db, "writer")
-    assert checkpoint.read_bytes() == struct.pack("<q", fork)
-    checkpoint.write_bytes(struct.pack("<q", fork + 500))  # as after new writes
+    assert not checkpoint.parent.exists()
     host.restore(format_time(events[-1].time))
-    assert checkpoint.read_bytes() == struct.pack("<q", fork)
     assert [event.id for event in Log(host.db).read_events()] == [event.id for event in events[:-1]]
     assert read_index(host.db) == entries
 
@@ -260,10 +258,10 @@ def test_corruption_that_the_backup_has_copied_is_found_by_the_servers_checksum(
     key = f"db/{FIRST}"
     backup.files[key] = backup.files[key]._replace(crc32=zlib.crc32((backup.path / key).read_bytes()))
     (backup.path / "backup.json").write_text(backup.to_text())
-    progress = host.run("copied", blueprint=host.describe(backup=backup.name)["blueprint"], verify=True)["progress"]
+    progress = host.stage(blueprint=host.describe(backup=backup.name)["blueprint"], verify=True)["progress"]
     assert progress["corrupt"] == progress["missing"] == host.backups.damaged_files(backup.name) == [key]
     with pytest.raises(ServiceError, match="staged files"):
-        host.run("restored")
+        host.replace()
 
 
 def test_chunks_of_another_database_with_the_same_event_data_do_not_count_as_kept(host: Host, tmp_path: Path) -> None:
@@ -274,7 +272,7 @@ def test_chunks_of_another_database_with_the_same_event_data_do_not_count_as_kep
             writer.write(b"orders", data=bytes(60000))
         writer.close()
     packed = host.describe(backup=host.back_up(tmp_path / "other").name)["blueprint"]
-    assert host.run("copied", check=True, blueprint=packed, verify=True)["cost"]["keep"] == 0
+    assert host.stage(check=True, blueprint=packed, verify=True)["cost"]["keep"] == 0
 
 
 def test_a_refusal_for_space_leaves_nothing(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -295,11 +293,11 @@ def test_a_run_killed_before_any_change_is_finished_by_the_next(host: Host, disc
     packed = host.describe(None if discards else point, expected.name if discards else "")["blueprint"]
 
     def work() -> None:
-        if "staged" not in host.run("checked"):
-            host.run("copied", blueprint=packed, only_kept=discards)
+        if "staged" not in restored_node.look(host.order):
+            host.stage(blueprint=packed, only_kept=discards)
             if discards:
-                host.run("copied", blueprint=packed, discard=True)
-        host.run("restored")
+                host.stage(blueprint=packed, discard=True)
+        host.replace()
 
     for kills in each_kill(work):
         assert not (host.db / "writer.chk").exists() or read_log(host.db) in map(
@@ -327,7 +325,7 @@ def list_transfers(host: Host, source: Path) -> list[str]:
     peer = Host(host.db.parent / "peer")
     peer.give(source)
     packed = peer.describe(list(Log(source).read_events())[-1].position)["blueprint"]
-    return [key[3:] for key in host.run("copied", blueprint=packed, is_local=False)["progress"]["missing"]]
+    return [key[3:] for key in host.stage(blueprint=packed, is_local=False)["progress"]["missing"]]
 
 
 @pytest.mark.parametrize("number", [0, 1])
@@ -378,15 +376,15 @@ def test_chunks_are_not_mixed_if_the_peer_has_scavenged_the_corrupt_one_differen
 def test_a_second_run_knows_that_the_staged_files_have_no_index(host: Host) -> None:
     host.give(real("26.1.0", "after"))
     packed = host.describe(backup=host.back_up(host.db).name)["blueprint"]
-    host.run("copied", blueprint=blueprint.Blueprint.unpack(packed).without_index().pack(), verify=True)
-    assert host.run("copied", check=True, blueprint=packed, verify=True)["cost"]["indexed"] == 0
+    host.stage(blueprint=blueprint.Blueprint.unpack(packed).without_index().pack(), verify=True)
+    assert host.stage(check=True, blueprint=packed, verify=True)["cost"]["indexed"] == 0
 
 
 def test_a_dry_run_does_not_read_the_dropped_log_for_the_index(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
     host.give(real("3.4.0", "after"))
     packed = host.describe(list(Log(host.db).read_events())[20].position)["blueprint"]
     monkeypatch.setattr(blueprint.index_rewind, "_list_uncommitted", lambda *_given: pytest.fail("it was read"))
-    assert host.run("copied", check=True, blueprint=packed)["cost"]["read"] > 300_000
+    assert host.stage(check=True, blueprint=packed)["cost"]["read"] > 300_000
 
 
 def test_a_scavenged_chunk_that_the_source_has_rewritten_is_not_kept(host: Host, tmp_path: Path) -> None:
@@ -438,7 +436,7 @@ def test_files_that_were_known_to_be_wrong_at_the_backup_are_not_restored_silent
     backup = host.back_up(host.db)
     backup.corrupt = [f"db/{FIRST}", max(backup.files)]
     (backup.path / "backup.json").write_text(backup.to_text())
-    planned = host.run("copied", check=True, blueprint=host.describe(backup=backup.name)["blueprint"], verify=True)
+    planned = host.stage(check=True, blueprint=host.describe(backup=backup.name)["blueprint"], verify=True)
     assert planned["cost"]["indexed"] == 0
     assert FIRST in planned["warnings"][0]
 
@@ -449,18 +447,18 @@ def test_the_space_of_an_abandoned_copy_counts_as_free(host: Host, monkeypatch: 
     (host.db / ".restore-20261218T120000Z").mkdir()
     (host.db / ".restore-20261218T120000Z" / FIRST).write_bytes(os.urandom(disk.MIB))
     monkeypatch.setattr(disk.LOCAL, "measure_space", lambda _path: disk.Space("", 512 * disk.MIB))
-    assert costs.list_full_disks([host.run("copied", check=True, blueprint=packed)["cost"]]) == []
+    assert costs.list_full_disks([host.stage(check=True, blueprint=packed)["cost"]]) == []
 
 
 def test_files_that_another_restore_is_setting_aside_make_no_room(host: Host) -> None:
     host.give(real("26.1.0", "after"))
     backup = host.back_up(real("26.1.0", "scavenged"))
-    host.run("copied", blueprint=host.describe(BEFORE_DELETIONS["26.1.0"])["blueprint"])
+    host.stage(blueprint=host.describe(BEFORE_DELETIONS["26.1.0"])["blueprint"])
     (found,) = exchange.find_all(move_aside.locate_data_directories(str(host.db), "index"))
     (host.db / "chunk-000099.000000").write_bytes(os.urandom(64 * disk.MIB))
     found.aside["db"].mkdir()
     (host.db / "writer.chk").rename(found.aside["db"] / "writer.chk")
-    cost = host.run("copied", check=True, blueprint=host.describe(backup=backup.name)["blueprint"])["cost"]
+    cost = host.stage(check=True, blueprint=host.describe(backup=backup.name)["blueprint"])["cost"]
     assert 0 < cost["disks"][0]["old"] < 64 * disk.MIB
 
 
@@ -468,12 +466,12 @@ def test_the_old_index_can_make_room_for_a_rebuilt_one(host: Host) -> None:
     host.give(real("26.1.0", "scavenged"))
     host.back_up(real("26.1.0", "after"))
     before, packed = read_log(host.db), host.describe(BEFORE_DELETIONS["26.1.0"])["blueprint"]
-    cost = host.run("copied", check=True, blueprint=packed)["cost"]
+    cost = host.stage(check=True, blueprint=packed)["cost"]
     assert not costs.list_full_index_disks([cost])
     cost["disks"][1] |= {"device": "other", "free": 100}
     assert costs.list_full_index_disks([cost])
-    host.run("copied", blueprint=packed, discard_index=True)
-    aside = Path(host.run("restored")["previous"])
+    host.stage(blueprint=packed, discard_index=True)
+    aside = Path(host.replace()["previous"])
     assert not [path for path in (host.db / "index" / aside.name).iterdir() if path.is_file()]
     assert read_log(aside) == before
     host.history = "log~2@20280101T000000Z"
@@ -486,13 +484,13 @@ def test_the_old_index_can_make_room_for_a_rebuilt_one(host: Host) -> None:
 def test_staged_files_are_abandoned_unless_the_exchange_has_begun(host: Host, has_begun: bool) -> None:
     host.give(real("26.1.0", "after"))
     names = sorted(host.db.rglob("*"))
-    host.run("copied", blueprint=host.describe(BEFORE_DELETIONS["26.1.0"])["blueprint"])
+    host.stage(blueprint=host.describe(BEFORE_DELETIONS["26.1.0"])["blueprint"])
     if has_begun:
         (found,) = exchange.find_all(move_aside.locate_data_directories(str(host.db), "index"))
         found.aside["db"].mkdir()
         (host.db / "writer.chk").rename(found.aside["db"] / "writer.chk")
         names = sorted(host.db.rglob("*"))
-    host.run("copied", abandon=True)
+    node_restore.abandon(host.order)
     assert sorted(host.db.rglob("*")) == names
 
 
@@ -510,12 +508,12 @@ def test_a_backup_with_an_incomplete_index_is_restored_without_it(host: Host, fa
 
 def test_old_data_do_not_pass_for_restored_ones_after_two_kills(host: Host) -> None:
     host.give(real("26.1.0", "after"))
-    host.run("copied", blueprint=host.describe(BEFORE_DELETIONS["26.1.0"])["blueprint"])
+    host.stage(blueprint=host.describe(BEFORE_DELETIONS["26.1.0"])["blueprint"])
     (found,) = exchange.find_all(move_aside.locate_data_directories(str(host.db), "index"))
     found.aside["db"].mkdir()  # the first step of a swap
     (found.staging["db"] / "writer.chk").unlink()  # the first step of staging again
     with pytest.raises(ServiceError, match="staged files"):
-        host.run("restored")
+        host.replace()
 
 
 def test_the_newest_old_data_sort_last_after_the_clock_has_stepped_back(host: Host) -> None:
@@ -539,9 +537,9 @@ def test_other_directories_in_the_index_directory_stay(host: Host, layout: str, 
     (index / "logs").mkdir()
     (index / "logs/lock").touch()
     packed = host.describe(backup=backup.name)["blueprint"]
-    host.run("copied", blueprint=packed, verify=True, only_kept=discards)
-    host.run("copied", blueprint=packed, verify=True, discard=discards)
-    host.run("restored")
+    host.stage(blueprint=packed, verify=True, only_kept=discards)
+    host.stage(blueprint=packed, verify=True, discard=discards)
+    host.replace()
     assert read_log(host.db) == read_log(backup.path / "db")
     assert {path.name for path in index.iterdir() if path.is_file()} == set(os.listdir(backup.path / "index"))
     assert (index / "logs/lock").exists()
@@ -564,8 +562,8 @@ def test_a_corrupt_copy_of_the_backup_does_not_undo_what_another_has_staged(host
     flip(other.back_up(real("26.1.0", "after")).path / "db" / FIRST, 200)
     flip(backup.path / "db/chunk-000001.000000", 200)
     for source in (host, other):
-        host.run("copied", blueprint=source.describe(backup=backup.name)["blueprint"], verify=True)
-    host.run("restored")
+        host.stage(blueprint=source.describe(backup=backup.name)["blueprint"], verify=True)
+    host.replace()
     assert list(Log(host.db).read_events()) == list(Log(real("26.1.0", "after")).read_events())
 
 
@@ -577,14 +575,14 @@ def test_a_refusal_for_space_keeps_the_staged_files(host: Host, monkeypatch: pyt
     host.give(real("26.1.0", "after"))
     backup, kept = host.back_up(real("26.1.0", "before")), (host.db / FIRST).stat().st_ino
     packed = host.describe(backup=backup.name)["blueprint"]
-    host.run("copied", blueprint=packed, verify=True, only_kept=True)
+    host.stage(blueprint=packed, verify=True, only_kept=True)
     with monkeypatch.context() as full:
         full.setattr(disk.LOCAL, "measure_space", lambda _path: disk.Space("", 0))
         with pytest.raises(ServiceError, match="restore-space"):
-            host.run("copied", blueprint=packed, verify=True, discard=True)
+            host.stage(blueprint=packed, verify=True, discard=True)
     assert [path.stat().st_ino for path in host.db.glob(f".restore-*/{FIRST}")] == [kept]
-    host.run("copied", blueprint=packed, verify=True)
-    host.run("restored")
+    host.stage(blueprint=packed, verify=True)
+    host.replace()
     assert read_log(host.db) == read_log(backup.path / "db")
 
 
@@ -602,12 +600,12 @@ def test_one_active_chunk_is_a_part_of_the_reserve(host: Host, monkeypatch: pyte
     monkeypatch.setattr(disk.os, "posix_fallocate", lambda *_any: None)
 
     monkeypatch.setattr(disk.LOCAL, "measure_space", lambda _path: disk.Space("", 512 * disk.MIB))
-    assert costs.list_full_disks([host.run("copied", check=True, blueprint=packed)["cost"]])
+    assert costs.list_full_disks([host.stage(check=True, blueprint=packed)["cost"]])
     with pytest.raises(ServiceError, match="restore-space"):
-        host.run("copied", blueprint=packed)
+        host.stage(blueprint=packed)
 
     monkeypatch.setattr(disk.LOCAL, "measure_space", lambda _path: disk.Space("", 513 * disk.MIB))
-    cost = host.run("copied", check=True, blueprint=packed)["cost"]
+    cost = host.stage(check=True, blueprint=packed)["cost"]
     assert not costs.list_full_disks([cost])
     assert costs.list_full_disks([cost, cost])  # a second node on this disk allocates its chunk too
-    assert host.run("copied", blueprint=packed)["progress"]["missing"] == []
+    assert host.stage(blueprint=packed)["progress"]["missing"] == []

@@ -89,4 +89,4 @@ def test_a_scavenged_index_is_not_kept_for_chunks_that_show_no_scavenge(host: Ho
     for path in (*host.db.glob("*.chk"), max(host.db.glob("chunk-*"))):
         shutil.copy(path, peer.db)
     packed = peer.describe(positions[-2])["blueprint"]
-    assert host.run("copied", check=True, blueprint=packed, is_local=False)["cost"]["indexed"] == 0
+    assert host.stage(check=True, blueprint=packed, is_local=False)["cost"]["indexed"] == 0

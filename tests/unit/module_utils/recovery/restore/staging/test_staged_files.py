@@ -23,7 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
     file_checks,
     staged_files,
 )
-from tests.doubles.corruption import flip, point, read_position
+from tests.doubles.corruption import flip, point
 from tests.doubles.database import TABLE, sign
 from tests.unit.module_utils.recovery.restore.staging.test_file_reuse import ASIDE, Pair, report, write_index
 
@@ -293,17 +293,6 @@ def test_half_deleted_data_have_no_writer_checkpoint_and_the_deletion_is_synced(
     assert steps.index("writer.chk") < min(at for at, step in enumerate(steps) if step.startswith("chunk"))
     assert steps[-1] == "sync"
     assert not {"proposal.chk", TABLE} & set(steps)
-
-
-def test_the_choice_about_the_stream_filter_is_final_once_the_exchange_has_begun(node: Node) -> None:
-    node.stage()
-    found, checkpoint = node.find_exchange(), node.index / staged_files.FILTER / staged_files.FILTER_CHECKPOINT
-    journal = found.journal
-    checkpoint.parent.mkdir()
-    point(checkpoint, node.at[9])
-    node.set_aside(found.aside["db"].name)
-    staged_files.keep_filter(found)
-    assert (found.journal, read_position(checkpoint)) == (journal, node.at[9])
 
 
 def test_the_files_of_an_exchange_that_has_arrived_count_as_old_data(node: Node) -> None:

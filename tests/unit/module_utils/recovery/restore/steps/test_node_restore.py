@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What es_restore checks before it replaces or deletes data, and what it leaves alone. No server is asked."""
+"""What a restore checks before it replaces or deletes data, and what it leaves alone. No server is asked."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import node_restore
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
-from ansible_collections.eventstore.cluster.plugins.modules.internal.es_restore import ARGUMENTS
+from tests.doubles import restored_node
 from tests.doubles.corruption import flip, point, read_position
 from tests.doubles.database import TABLE, Database, back_up
 from tests.doubles.gossip import answers
@@ -70,22 +70,37 @@ class Node:
         alone = answers.cluster_of("Master")
         return [answers.node(number, alone if number in self.running else answers.REFUSED) for number in (1, 2, 3)]
 
-    def run(self, state: str, *, check: bool = False, **given: t.Any) -> Result:
+    def order(self, **given: t.Any) -> node_restore.Order:
         endpoints = [{"address": "localhost:9", "name": "n1", "host": "host1"}]
-        params = {name: option.get("default") for name, option in ARGUMENTS.items()}
-        params |= {"name": "n1", "state": state, "data": str(self.db), "config": self.config, "history": HISTORY}
-        params |= {"backup": self.backup.name, "path": str(self.backup.path.parents[1]), "version": "26.1.0"}
-        params["cluster"] = {"name": "orders", "endpoints": endpoints, "tls": None, "cluster_size": 3}
-        target = node_restore.open_target(params | given)
-        target.backups.disk = self.disk
-        return node_restore.run(target, check=check)
+        usual = {"data": str(self.db), "config": self.config, "history": HISTORY, "backup": self.backup.name}
+        place = {"path": str(self.backup.path.parents[1]), "cluster": {"endpoints": endpoints, "cluster_size": 3}}
+        return restored_node.make_order(**{**usual, **place, **given})
 
-    def stage(self, *, check: bool = False, given: Result | None = None, **how: object) -> Result:
-        delta = {"blueprint": self.packed, "is_local": True, "verify": True, "only_kept": False, "discard": False}
-        return self.run("copied", check=check, delta={**delta, "service": "", **how}, **(given or {}))
+    def _open(self, **given: t.Any) -> node_restore.Target:
+        target = node_restore.open_target(self.order(**given))
+        target.backups.disk = self.disk
+        return target
+
+    def look(self, **given: t.Any) -> Result:
+        return restored_node.look(self.order(**given))
+
+    def restore(self, *, check: bool = False, only_copies: bool = False, **given: t.Any) -> Result:
+        """Restore the whole backup."""
+        return restored_node.describe(
+            node_restore.put_backup(self._open(**given), only_copies=only_copies, check=check)
+        )
+
+    def copy(self, **given: t.Any) -> Result:
+        return self.restore(only_copies=True, **given)
+
+    def finish(self, *, check: bool = False) -> bool:
+        return node_restore.record_end(self._open(), check=check)
+
+    def stage(self, *, given: Result | None = None, **how: t.Any) -> Result:
+        return restored_node.stage(self.order(**(given or {})), **{"blueprint": self.packed, "verify": True, **how})
 
     def replace(self, **given: t.Any) -> Result:
-        return self.run("restored", delta={"is_staged": True}, **given)
+        return restored_node.describe(node_restore.replace(self.order(**given)))
 
     def find_exchange(self) -> exchange.Exchange:
         (found,) = exchange.find_all({"db": self.db, "index": self.db / "index"})
@@ -123,8 +138,8 @@ def node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Node:
 
 
 # The three ways to lose the data: the arguments of the step that prepares, and the step itself.
-DESTRUCTIONS: dict[str, tuple[Result | None, t.Callable[[Node, Result], object]]] = {
-    "whole backup": (None, lambda node, given: node.run("restored", **given)),
+DESTRUCTIONS: dict[str, tuple[Result | None, t.Callable[[Node, Result], Result]]] = {
+    "whole backup": (None, lambda node, given: node.restore(**given)),
     "staged files": ({}, lambda node, given: node.replace(**given)),
     "discard": ({"only_kept": True}, lambda node, given: node.stage(discard=True, given=given)),
 }
@@ -177,24 +192,23 @@ def test_a_restore_is_recorded_as_unfinished_once_the_old_data_are_touched(node:
     holds.acquire(node.config, "stop", "me")
     destroy(node, {"hold_owner": "me"})
     assert holds.read_restore(node.config) == HISTORY
-    assert node.run("finished", check=True)["changed"]
-    assert [node.run("finished")["changed"] for _run in range(2)] == [True, False]
+    assert node.finish(check=True)
+    assert [node.finish() for _run in range(2)] == [True, False]
 
 
 def test_a_node_that_starts_during_the_copy_keeps_its_data(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(procfs, "find_writers", lambda *_where: [1] * len(list(node.db.glob(".restore-*"))))
     with pytest.raises(ServiceError, match="has the database"):
-        node.run("restored")
+        node.restore()
     assert node.read() == node.old
 
 
 @pytest.mark.parametrize(
     "step",
     [
-        lambda node: node.run("restored", check=True),
-        lambda node: node.run("copied", check=True),
-        lambda node: node.run("checked"),
-        lambda node: node.replace(check=True),
+        lambda node: node.restore(check=True),
+        lambda node: node.copy(check=True),
+        lambda node: node.look(),
         lambda node: node.stage(check=True, discard=True),
     ],
 )
@@ -207,18 +221,18 @@ def test_a_dry_run_changes_no_file(node: Node, step: t.Callable[[Node], object])
 
 def test_a_copy_replaces_nothing(node: Node) -> None:
     node.running.append(1)
-    assert [node.run("copied")["changed"] for _run in range(2)] == [True, False]
+    assert [node.copy()["changed"] for _run in range(2)] == [True, False]
     assert node.read() == node.old
 
 
 @pytest.mark.parametrize("way", DESTRUCTIONS)
 def test_a_repeated_step_keeps_the_events_written_since_the_restore(node: Node, way: str) -> None:
-    node.run("restored")
+    node.restore()
     point(node.db / "writer.chk", BACKED_UP + 1)
     before = node.list_files()
-    assert DESTRUCTIONS[way][1](node, {}) in ({"changed": False}, {**node.run("restored"), "changed": False})
+    assert not DESTRUCTIONS[way][1](node, {})["changed"]
     assert node.list_files() == before
-    node.run("restored", history=OTHER)
+    node.restore(history=OTHER)
     assert (node.end, node.history) == (BACKED_UP, OTHER)
 
 
@@ -233,13 +247,13 @@ def test_a_backup_of_a_newer_version_replaces_nothing(node: Node, way: str) -> N
 def test_an_archive_that_the_inventory_turns_on_is_refused_at_the_first_look(node: Node) -> None:
     options = {"Archive": {"Enabled": True}}
     with pytest.raises(ServiceError, match="restore-archive"):
-        node.run("checked", history=None, options=options)
-    assert node.run("copied", history=None, options=options)["changed"]  # a single node gets all events anyway
+        node.look(history=None, options=options)
+    assert node.copy(history=None, options=options)["changed"]  # a single node gets all events anyway
 
 
 def test_a_history_that_the_marker_cannot_hold_is_refused(node: Node) -> None:
     with pytest.raises(ServiceError, match="without spaces"):
-        node.run("restored", history="two words")
+        node.restore(history="two words")
 
 
 @pytest.mark.parametrize(
@@ -258,7 +272,7 @@ def test_the_staged_files_of_a_repair_or_of_half_a_copy_replace_nothing(node: No
     for leaving in (None, [f"db/{FIRST}"]):
         if leaving:
             found.seal(exchange.Journal(node.backup.name, leaving=leaving), 1)
-        assert "staged" not in node.run("checked")
+        assert "staged" not in node.look()
         with pytest.raises(ServiceError, match="staged files of this restore are gone"):
             node.replace(history=None)
     assert node.read() == node.old
@@ -273,7 +287,7 @@ def test_staged_files_are_taken_over_with_the_choices_of_the_latest_run(node: No
 
 
 def test_old_data_are_marked_so_that_they_never_pass_for_restored_ones(node: Node) -> None:
-    marks = [history_marker.read_mark(node.run("restored", history=name)["previous"]) for name in (OTHER, HISTORY)]
+    marks = [history_marker.read_mark(node.restore(history=name)["previous"]) for name in (OTHER, HISTORY)]
     assert [mark and mark.history for mark in marks] == ["original", OTHER]
     assert [mark.history for mark in history_marker.read_noted(node.config)] == [HISTORY]
 
@@ -389,10 +403,10 @@ def test_the_end_of_a_restore_deletes_only_staging_directories_that_are_used_up(
     found = node.begin_exchange()
     if has_arrived:
         found.swap()
-        assert not node.stage(abandon=True)["changed"]  # it still says whose data these are
-    node.run("finished", check=True)
+        assert not node_restore.abandon(node.order())  # it still says whose data these are
+    node.finish(check=True)
     assert found.staging["db"].exists()
-    node.run("finished")
+    node.finish()
     assert found.staging["db"].exists() != has_arrived
 
 
@@ -400,10 +414,10 @@ def test_the_end_of_a_restore_deletes_only_staging_directories_that_are_used_up(
 def test_data_that_have_arrived_without_a_marker_count_only_if_unchanged(
     node: Node, written: int, is_restored_again: bool
 ) -> None:
-    node.run("copied")
+    node.copy()
     node.find_exchange().swap()
     point(node.db / "writer.chk", BACKED_UP + written)
-    node.run("restored")
+    node.restore()
     assert (node.end, node.history) == (BACKED_UP, HISTORY)
     assert len(list(node.db.glob("before-restore-*"))) == 1 + is_restored_again
 
@@ -432,17 +446,17 @@ def test_only_the_newest_old_data_are_tidied_away_and_only_without_events(
         (node.db / name).parent.mkdir(parents=True, exist_ok=True)
         (node.db / name).touch()
     for check in (True, False):
-        assert node.run("finished", check=check, delta={"room_for": 0})["changed"] == is_deleted
+        assert node_restore.remove_empty_old_data(node.order(), check=check) == is_deleted
         assert {(node.db / name).exists() for name in files} == {check or not is_deleted}
     assert all((node.db / name).exists() for name in others)
 
 
 def test_a_node_whose_files_differ_from_the_backup_in_one_way_is_restored(node: Node) -> None:
-    node.run("restored", history=None)
-    assert not node.run("restored", history=None)["changed"]
+    node.restore(history=None)
+    assert not node.restore(history=None)["changed"]
     for spoil in (Path.unlink, lambda path: flip(path, 700), lambda path: os.truncate(path, 2000)):
         spoil(node.db / SECOND)
-        assert node.run("restored", history=None, check=True)["changed"]
+        assert node.restore(history=None, check=True)["changed"]
         shutil.copyfile(node.backup.path / "db" / SECOND, node.db / SECOND)
 
 
@@ -454,7 +468,7 @@ def test_files_that_were_staged_from_another_backup_are_not_used(node: Node, tmp
         node.stage(blueprint=wrong.pack())
         if not whole:
             node.stage()
-        node.run("restored", history=HISTORY if whole else OTHER)
+        node.restore(history=HISTORY if whole else OTHER)
         assert node.read() == node.read(node.backup.path / "db")
 
 
@@ -470,19 +484,19 @@ def test_the_staged_end_of_a_cut_log_is_not_taken_for_that_of_another(node: Node
 
 def test_a_corrupt_chunk_of_the_node_is_not_kept_and_one_of_the_backup_is_not_restored(node: Node) -> None:
     flip(node.db / FIRST, 700)
-    node.run("restored")
+    node.restore()
     assert node.read() == node.read(node.backup.path / "db")
     for db in (node.db, node.backup.path / "db"):
         flip(db / SECOND, 700)
     with pytest.raises(EventStoreError, match=f"{SECOND} is corrupt"):
-        node.run("restored", history=OTHER)
+        node.restore(history=OTHER)
     assert node.history == HISTORY
 
 
 def test_a_corrupt_index_of_the_backup_is_left_out(node: Node) -> None:
     for directory in (node.db, node.backup.path):
         flip(directory / "index" / TABLE, 200)
-    node.run("restored")
+    node.restore()
     assert (node.end, (node.db / "index/indexmap").exists()) == (BACKED_UP, False)
 
 
@@ -521,18 +535,15 @@ def test_one_node_is_restored_only_if_the_leader_has_all_of_the_backup(
     assert node.read() != node.old
 
 
-@pytest.mark.parametrize(("filled", "shared", "kept"), [(900, 500, 500), (400, 500, 400), (900, 0, None)])
-def test_the_stream_filter_stays_only_up_to_where_the_logs_part(
-    node: Node, filled: int, shared: int, kept: int | None
-) -> None:
+def test_the_stream_filter_leaves_although_a_restore_of_2_12_has_kept_it(node: Node) -> None:
     checkpoint = node.db / "index/stream-existence/streamExistenceFilter.chk"
     checkpoint.parent.mkdir()
-    point(checkpoint, filled)
+    point(checkpoint, 500)
     node.stage()
     found = node.find_exchange()
-    found.record(found.journal._replace(shared=shared))
+    found.record(found.journal._replace(shared=500, staying=["index/stream-existence"]))
     node.replace()
-    assert (read_position(checkpoint) if checkpoint.exists() else None) == kept
+    assert not checkpoint.parent.exists()
 
 
 def test_a_corrupt_chunk_of_a_log_marks_no_backup_as_failed(node: Node) -> None:
@@ -550,30 +561,30 @@ def test_a_link_in_place_of_old_data_is_not_tidied_through(node: Node, tmp_path:
     (tmp_path / "other/proposal.chk").touch()
     (node.db / NEWEST).mkdir()
     (node.db / "index" / NEWEST).symlink_to(tmp_path / "other")
-    node.run("finished", delta={"room_for": 0})
+    node_restore.remove_empty_old_data(node.order())
     assert sorted(os.listdir(tmp_path / "other")) == ["proposal.chk", "scavenging"]
 
 
 def test_a_dry_run_after_a_killed_cleanup_deletes_nothing(node: Node) -> None:
-    node.run("restored")
+    node.restore()
     left = exchange.begin({"db": node.db, "index": node.db / "index"}, node.backup.name).staging["db"]
     for check in (True, False):
-        node.run("restored", check=check)
+        node.restore(check=check)
         assert left.exists() == check
 
 
 def test_the_first_look_reports_the_clock_and_the_files_of_an_interrupted_run(node: Node) -> None:
-    assert node.run("checked") == {"changed": False}
-    node.run("copied")
+    assert "staged" not in node.look()
+    node.copy()
     os.unlink(node.config)  # a new host gets its configuration later
-    found = node.run("checked", delta={"is_staged": True})
-    assert (found["staged"]["history"], "clock" in found) == (HISTORY, True)
+    found = node.look()
+    assert (found["staged"]["history"], bool(found["clock"])) == (HISTORY, True)
 
 
 def test_the_measurement_names_what_the_operator_has_to_know(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
     wanted = blueprint.Blueprint.unpack(node.packed)
     wanted.suspects = [f"index/{TABLE}"]
-    assert "warnings" not in node.stage(check=True, blueprint=wanted.pack())
+    assert not node.stage(check=True, blueprint=wanted.pack())["warnings"]
     shutil.rmtree(node.db / "index")
     assert node.stage(check=True, blueprint=wanted.without_index().pack())["cost"]["unindexed"] >= BACKED_UP
     monkeypatch.setattr(open_files, "USUAL_LIMIT", 1)
@@ -586,7 +597,7 @@ def test_the_measurement_names_what_the_operator_has_to_know(node: Node, monkeyp
 def test_a_dry_run_refuses_an_incomplete_backup(node: Node, tmp_path: Path, missing: str) -> None:
     (node.backup.path / missing).rename(tmp_path / "gone")
     with pytest.raises(CorruptionError):
-        node.run("restored", check=True)
+        node.restore(check=True)
 
 
 def test_master_keys_are_looked_for_where_the_node_would_find_them(node: Node, tmp_path: Path) -> None:
@@ -594,7 +605,7 @@ def test_master_keys_are_looked_for_where_the_node_would_find_them(node: Node, t
     (tmp_path / "keys/1.esdb.master.key").touch()
     wanted = blueprint.Blueprint.unpack(node.packed)
     wanted.keys = {"1": ""}
-    assert node.stage(check=True, blueprint=wanted.pack(), given={"config": None})["changed"]
+    assert node.stage(check=True, blueprint=wanted.pack(), given={"config": None})["cost"]
     for home, path in ((str(tmp_path), "keys"), (None, tmp_path / "keys")):
         encryption = f"EncryptionAtRest:\n  Enabled: true\n  MasterKey:\n    File:\n      KeyPath: {path}\n"
         Path(node.config).write_text(f"Db: {node.db}\n{encryption}")
@@ -605,12 +616,12 @@ def test_master_keys_are_looked_for_where_the_node_would_find_them(node: Node, t
 def test_a_leftover_journal_does_not_make_corrupt_data_pass_for_restored_ones(
     node: Node, marked: str, history: str | None
 ) -> None:
-    node.run("copied", history=marked)
+    node.copy(history=marked)
     node.find_exchange().swap()
     if marked:
         history_marker.record(node.config, str(node.db), history_marker.make_mark(marked, "26.1.0"))
     flip(node.db / FIRST, 700)
-    node.run("restored", history=history)
+    node.restore(history=history)
     assert node.read() == node.read(node.backup.path / "db")
 
 
@@ -647,12 +658,12 @@ def test_the_journal_of_a_node_that_had_no_data_is_not_abandoned_after_the_excha
         node.replace()
     assert not node.history  # it has no original data
     node.find_exchange().swap()
-    assert not node.stage(abandon=True)["changed"]
+    assert not node_restore.abandon(node.order())
 
 
 def test_old_data_that_fit_any_history_no_longer_do_so_after_a_restore(node: Node) -> None:
     history_marker.record("", str(node.db), history_marker.make_mark(identity.ANY_HISTORY, "26.1.0"))
-    mark = history_marker.read_mark(node.run("restored")["previous"])
+    mark = history_marker.read_mark(node.restore()["previous"])
     assert mark
     assert mark.history == identity.ORIGINAL
 
@@ -660,17 +671,17 @@ def test_old_data_that_fit_any_history_no_longer_do_so_after_a_restore(node: Nod
 def test_a_single_node_keeps_its_marker_and_the_note_of_an_unfinished_restore(node: Node) -> None:
     history_marker.record("", str(node.db), history_marker.make_mark(OTHER, "26.1.0"))
     holds.note_restore(node.config, OTHER)
-    node.run("copied", history=None)
-    assert node.run("checked")["staged"]["history"] == ""
-    node.run("restored", history=None)
+    node.copy(history=None)
+    assert node.look()["staged"]["history"] == ""
+    node.restore(history=None)
     assert (node.history, holds.read_restore(node.config)) == (OTHER, OTHER)
 
 
 def test_a_node_without_a_configuration_is_restored_once(node: Node) -> None:
     given = {"config": None, "history": None, "hold_owner": "me"}
-    assert node.read(Path(node.run("restored", **given)["previous"])) == node.old
-    again = [node.run("restored", **given), node.run("restored", check=True, **given), node.run("copied", **given)]
-    assert [result.get("previous") for result in again] == ["", None, None]
+    assert node.read(Path(node.restore(**given)["previous"])) == node.old
+    again = [node.restore(**given), node.restore(check=True, **given), node.copy(**given)]
+    assert not any(result["changed"] or result["previous"] for result in again)
 
 
 def test_old_data_that_the_disk_cannot_read_are_replaced_and_kept(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -687,8 +698,8 @@ def test_old_data_that_the_disk_cannot_read_are_replaced_and_kept(node: Node, mo
 
 def test_no_backup_is_kept_below_a_mount_point_without_its_disk(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(mounts, "find_missing", lambda *_paths: ["/backups"])
-    obstacles = [node.run("finished", delta={"room_for": size})["obstacle"] for size in (0, 1)]
-    assert obstacles == ["", "no disk is mounted at /backups"]
+    obstacle = node_restore.explain_no_room(node.order(), 1)
+    assert obstacle == "no disk is mounted at /backups"
 
 
 class RemoteDisk(disk.LocalDisk):
@@ -738,14 +749,14 @@ def test_a_windows_host_gets_each_note_before_the_step_that_depends_on_it(node: 
         history_marker.record(node.config, str(node.db), history_marker.make_mark(marked, "26.1.0"))
     holds.acquire(node.config, "stop", "me")
     node.disk = remote = RemoteDisk(node, holds.locate_hold(node.config), node.backup.path / "db/writer.chk")
-    assert node.run("restored", check=True)["changed"]
-    aside = Path(node.run("restored", hold_owner="me")["previous"])
+    assert node.restore(check=True)["changed"]
+    aside = Path(node.restore(hold_owner="me")["previous"])
     assert (remote.sent_at_move, remote.sent) == ((HISTORY, marked or "original"), (HISTORY, HISTORY))
-    node.run("finished")
+    node.finish()
     assert remote.sent == ("", HISTORY)
     # The files of the node cannot be verified there, so none is kept or taken for restored.
     assert not (node.db / FIRST).samefile(aside / FIRST)
-    assert node.run("restored", history=None, check=True)["changed"]
+    assert node.restore(history=None, check=True)["changed"]
 
 
 def test_a_windows_host_outvotes_a_lost_node(node: Node) -> None:
@@ -754,7 +765,6 @@ def test_a_windows_host_outvotes_a_lost_node(node: Node) -> None:
     node.stage(blueprint=wanted.pack(), discard_index=True)
     point(node.db / "proposal.chk", 7)
     node.disk = RemoteDisk(node, node.db / "proposal.chk")
-    assert "staged" not in node.run("checked")
-    aside = Path(node.run("restored", outvote=True)["previous"])
+    aside = Path(node.restore(outvote=True)["previous"])
     assert read_position(node.db / "proposal.chk") == 1007
     assert (node.db / "index" / aside.name / TABLE).exists()

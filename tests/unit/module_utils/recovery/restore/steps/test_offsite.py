@@ -12,6 +12,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import manifest, segment_file
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.offsite import Offsite
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
@@ -161,10 +162,27 @@ def test_a_second_backup_is_fetched_with_the_commands_of_the_operator(
         shutil.copytree(cluster.open_store("elsewhere").path / name, cluster.open_store("es1").path / name)
         offsite.downloaded.append(name)
 
-    monkeypatch.setattr(Offsite, "_list_offsite_backups", lambda _offsite: {"away": names})
+    monkeypatch.setattr(Offsite, "_list_offsite_backups", lambda _offsite: names)
     monkeypatch.setattr(Offsite, "download_backup", receive)
     cluster.restore(until=UNTIL, list="list", receive="get")
     expect(cluster, *range(1, 12))
+
+
+def test_a_backup_that_may_lack_events_is_refused_if_the_command_cannot_list_the_others(
+    cluster: Cluster, original: Original, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    back_up_at(original, 15, "es2")
+    cluster.repository = ""
+
+    def fail(_offsite: Offsite) -> None:
+        raise ModuleFailed({"msg": "no route to the storage"})
+
+    monkeypatch.setattr(Offsite, "_list_offsite_backups", fail)
+    with pytest.raises(ServiceError, match=r"may have more events.*no route to the storage") as refusal:
+        cluster.plan(until=UNTIL, list="list", receive="get")
+    shorter = refusal.value.remedies[-1].commands[0].facts()["variables"]["restore_until"]
+    cluster.restore(until=shorter, list="list", receive="get")
+    expect(cluster, *range(1, 8))
 
 
 def test_a_backup_that_was_begun_before_the_time_and_ends_after_it_is_never_restored_whole(

@@ -19,7 +19,6 @@ from tests.unit.module_utils.recovery.restore.steps.test_coordinator import LIMI
 cluster, original = test_offsite.cluster, test_offsite.original
 ADVICE = {
     "clients": "Reset each client",
-    "passwords": "Passwords went back",
     "indexes": "secondary indexes",
     "verify": "were not read",
     "tidy": "Delete before-restore",
@@ -34,8 +33,8 @@ def list_topics(lines: list[str]) -> str:
 @pytest.mark.parametrize(
     ("asked", "planned", "expected"),
     [
-        ({}, {"backup": ""}, "clients passwords verify tidy"),
-        ({}, {"delete_data_on": ["es1"]}, "clients passwords"),
+        ({}, {"backup": ""}, "clients verify tidy"),
+        ({}, {"delete_data_on": ["es1"]}, "clients"),
         ({"clone_of": "shop"}, {"backup": ""}, "clients tidy"),
         (LIMITED, {}, "tidy"),
     ],
@@ -59,7 +58,7 @@ def test_a_rebuild_ends_with_the_database_and_its_last_event(cluster: Cluster, o
     assert event.startswith("Last restored event: 0@event-8 (Noted), 2026-12-18T12:00:08")
     assert event.endswith("written 60 min ago.")
     assert later == "No later events of this database were found on the hosts or in the repository."
-    assert list_topics(cluster.said) == "clients passwords indexes revival"
+    assert list_topics(cluster.said) == "clients indexes revival"
 
 
 @pytest.mark.parametrize("is_written_to", [False, True])
@@ -75,7 +74,7 @@ def test_a_restore_that_changes_no_event_says_so(cluster: Cluster, original: Ori
     cluster.stage()
     cluster.complete()
     assert ("has changed no event" in str(cluster.summary)) != is_written_to
-    assert list_topics(cluster.said) == ("clients passwords indexes tidy" if is_written_to else "indexes tidy")
+    assert list_topics(cluster.said) == ("clients indexes tidy" if is_written_to else "indexes tidy")
 
 
 def test_the_preview_warns_of_erased_events_if_a_chunk_was_rewritten(cluster: Cluster, original: Original) -> None:
@@ -109,7 +108,7 @@ def test_later_events_are_named_and_unread_storage_is_not_called_empty(
     assert "no event" not in summary + str(cluster.said)
 
 
-@pytest.mark.parametrize(("version", "topics"), [("3.4.0", "clients passwords tidy"), ("24.10.4", "clients tidy")])
+@pytest.mark.parametrize(("version", "topics"), [("3.4.0", "clients tidy"), ("24.10.4", "clients tidy")])
 def test_advice_that_does_not_apply_is_left_out(tmp_path: Path, version: str, topics: str) -> None:
     restore = Restore(tmp_path)
     restore.cluster.update(version=version, tls=None)

@@ -9,13 +9,11 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import DIRECTORY
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import REPOSITORY
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.blueprint import Blueprint
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.plan import RestorePlan
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.run import (
-    CONTROLLER,
-    record_staged_clone,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.run import CONTROLLER
 from tests.unit.module_utils.recovery.restore.steps.test_coordinator import PACKED, Restore
 
 
@@ -69,7 +67,7 @@ def test_only_the_second_half_of_a_clone_takes_its_staged_files(
     tmp_path: Path, copy: str, staged: dict[str, str]
 ) -> None:
     restore = Restore(tmp_path, clone_copy=copy)
-    record_staged_clone(restore.state, "es2", PACKED)
+    restore.open("es2").record_staged_clone(PACKED)
     assert restore.open().read_staged_clone() == staged
 
 
@@ -78,10 +76,9 @@ def test_a_measurement_names_the_source_and_the_service_and_deletes_nothing(tmp_
     restore.cluster["hosts"]["es1"]["manager"] = {"service": "manager"}
     run = restore.open()
     run.store_plan(RestorePlan("", delete_data_on=["es1"], delete_index_on=["es1"]))
-    for source, repository, path in (("es2", None, None), (REPOSITORY, "/repository.json", "/backups")):
-        run.backup_directory = path or ""
+    for source, repository, path in (("es2", "", ""), (REPOSITORY, "/repository.json", "/backups")):
+        run.backup_directory = path
         run.measure_node(run.nodes[0], {source: PACKED})
-        call, delta = restore.calls[-1], restore.calls[-1]["delta"]
-        assert (call["check"], call["history"], call.get("path")) == (True, None, path)
-        assert (delta["repository"], delta["service"]) == (repository, "manager")
-        assert not any(delta[switch] for switch in ("discard", "discard_index", "is_local"))
+        call = restore.calls[-1]
+        assert (call["function"], call["order"].history, call["order"].path) == ("measure", "", path or DIRECTORY)
+        assert (call["source"].repository, call["source"].is_local, call["service"]) == (repository, False, "manager")

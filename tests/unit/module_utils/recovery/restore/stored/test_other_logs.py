@@ -5,18 +5,21 @@ from __future__ import annotations
 
 import re
 import typing as t
-from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.action.internal import es_jobs
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, lookup, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import segment_list
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import other_logs, stored_task
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import restore_commands
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import backups as backup_steps
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import restorable
+from tests.doubles.backup_steps import Play, play
 from tests.doubles.shared_repository import Bucket, Site
 
+__all__ = ["play"]
 PLAN, ALL = {"cluster_name": "orders"}, ["a", "b", "c"]
 
 
@@ -63,7 +66,7 @@ def test_left_out_events_outlast_elections_writes_and_backups(bucket: Bucket, is
 
 
 @pytest.mark.parametrize("directory_segments", [1, 1000])
-def test_backups_begins_with_the_command_for_everything(
+def test_the_first_command_of_backups_restores_everything(
     bucket: Bucket, monkeypatch: pytest.MonkeyPatch, directory_segments: int
 ) -> None:
     monkeypatch.setattr(segment_list, "DIRECTORY_SEGMENTS", directory_segments)
@@ -74,7 +77,7 @@ def test_backups_begins_with_the_command_for_everything(
     assert list_later(bucket, name) == []  # the short log has only records of the server
     lost.copy("es1").store("d")
     first, event, _note = show_backups(bucket)
-    command = "ansible-playbook eventstore.cluster.restore -e backup_name=latest -e stop_cluster=orders"
+    command = "ansible-playbook eventstore.cluster.restore -e backup_name=latest"
     assert (first, "0@d" in event) == (f"To restore everything: `{command}`", True)
     assert [bucket.restore(it["name"]) for it in list_later(bucket, name.split("-after-")[1])] == [[*ALL, "d"]]
 
@@ -130,7 +133,7 @@ def test_a_local_backup_is_named_if_a_restore_has_cut_its_log(fork: int, is_name
     [
         ({"is_unmanaged": True}, {}, "backup_export -e backup_name=latest -e export_path=/srv/orders-restored`"),
         ({}, {"as_of": "noon"}, "-e repository_as_of=noon`"),
-        ({}, {"lost": {"newer": 1}}, "backup_name=intact -e stop_cluster=orders`"),
+        ({}, {"lost": {"newer": 1}}, "backup_name=intact`"),
         ({}, {"doubt": {"code": "backup-missing"}}, ""),
         ({}, {"latest": ""}, ""),
     ],
@@ -140,19 +143,37 @@ def test_the_first_command_is_one_that_works(plan: t.Any, stored: t.Any, expecte
     assert text.endswith(expected) if expected else not text
 
 
-def test_the_playbook_shows_that_command_first_and_the_version_of_each_backup(bucket: Bucket) -> None:
+def answer_gossip(*codes: str, has_quorum: bool = False, is_stalled: bool = False) -> dict[str, t.Any]:
+    gossip = {"has_quorum": has_quorum, "is_stalled": is_stalled, "problems": [{"code": code} for code in codes]}
+    return {"ansible_facts": {"es_gossip": gossip}}
+
+
+@pytest.mark.parametrize(
+    ("answer", "is_confirmed"),
+    [
+        (answer_gossip("no-quorum"), True),
+        (answer_gossip(has_quorum=True), False),
+        (answer_gossip("leader-stuck", is_stalled=True), False),
+        (answer_gossip("quorum-unknown"), False),
+        ({"failed": True}, False),
+    ],
+)
+def test_the_table_comes_first_and_a_restore_is_confirmed_only_while_the_cluster_is_down(
+    bucket: Bucket, play: Play, answer: dict[str, t.Any], is_confirmed: bool
+) -> None:
     restore_too_little(bucket)
     stored, local = bucket.ask("check_stored"), store.Store(str(bucket.make_directory()), "orders")
     stored_task.receive(local, stored["backups"][0]["name"], bucket.settings, "")
-    task = mock.MagicMock(args={"registered": "found", "table": True, "stored": stored}, async_val=0, delegate_to=None)
-    plan = {**PLAN, "hosts": {"es1": {"nodes": [], "manager": None, "exporter": None}}, "endpoints": []}
-    hostvars = {"es1": {"found": {"last": {}, "jobs": {}, "backups": catalog.describe(local)}}}
-    with mock.patch.object(es_jobs, "show") as show:
-        es_jobs.ActionModule(task, *(mock.MagicMock() for _ in range(5))).run(
-            task_vars={"preflight_plan": plan, "hostvars": hostvars}
-        )
-    assert bucket.restore(*find_names(show.call_args_list[0])) == ALL
-    assert str(show.call_args_list).count(" 26.1.0 ") == 2
+    play.plan = {**play.plan, **PLAN, "hosts": {"es1": {"nodes": [], "manager": None, "exporter": None}}}
+    play.module.return_value = answer
+    notes.keep(restorable.STORED, stored)
+    notes.keep(backup_steps.NOTED.of("es1"), {"last": {}, "jobs": {}, "backups": catalog.describe(local)})
+    backup_steps.show_table(play.make_task())
+    lines = play.read_lines()
+    commands = [line for line in lines if "cluster.restore" in line]
+    assert (lines[0].split()[0], {"stop_cluster=orders" in line for line in commands}) == ("name", {is_confirmed})
+    assert bucket.restore(*find_names(commands[0])) == ALL
+    assert str(lines).count(" 26.1.0 ") == 2
 
 
 def test_a_log_is_not_called_everything_beside_a_later_local_backup(bucket: Bucket) -> None:

@@ -15,14 +15,14 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, disk
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import export
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import manifest
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import sources
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import clone_steps
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import (
     stored_files,
     stored_task,
 )
-from tests.doubles import logs
+from tests.doubles import cuts, logs
 from tests.unit.module_utils.recovery.restore.staging.test_file_reuse import rewrite
 from tests.unit.module_utils.recovery.restore.steps import test_offsite
 from tests.unit.module_utils.recovery.restore.steps.test_offsite import UNTIL, back_up_at
@@ -44,7 +44,7 @@ def run_export(cluster: Cluster, **given: object) -> list[str]:
     params = {"cluster": "orders", "dest": str(copy), "backup": "", "until": None, "owner": "", "as_of": ""}
     params |= {"repository": cluster.repository and str(host / "repository.json"), "location": cluster.repository}
     params |= {"path": str(host / "backups"), "data": [str(cluster.db["es1"])]}
-    cluster.said[:] = export.run({**params, **given}, check=False)["lines"]
+    cluster.said[:] = cuts.run_export({**params, **given})
     return re.findall("event-[0-9]+", "".join(path.read_text("latin-1") for path in sorted(copy.glob("chunk-*"))))
 
 
@@ -338,7 +338,7 @@ def test_a_clone_is_made_on_a_host_whose_copy_is_complete(cluster: Cluster, orig
     shutil.copytree(backup.parent, cluster.open_store("es2").path)
     DAMAGES["no first chunk"](backup)
     cluster.plan(backup="latest", clone_of="orders")
-    assert cluster._plan["worker"] == "es2"
+    assert clone_steps.choose_worker(cluster.open()) == "es2"
 
 
 @both

@@ -28,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
     AroundPoint,
     FoundPoint,
 )
+from tests.doubles.cuts import make_query
 from tests.doubles.shared_repository import Bucket
 from tests.unit.module_utils.recovery.exporting import test_export
 
@@ -72,8 +73,10 @@ def test_a_backup_of_a_later_version_gives_way_to_a_log_that_fits(bucket: Bucket
     site.back_up()
     (path,) = bucket.folder.glob("tmp*/orders")
     params = {"cluster": "orders", "target": "orders", "path": str(path.parent), "backup": "", "until": until}
-    upgraded = cut_task.survey({**params, "data": [], "version": "24.10.4"})["survey"]
-    old = cut_task.survey({**params, "data": [str(site.db)], "path": str(bucket.make_directory())})["survey"]
+    upgraded = cut_task.survey(make_query({**params, "data": [], "version": "24.10.4"}))["survey"]
+    old = cut_task.survey(make_query({**params, "data": [str(site.db)], "path": str(bucket.make_directory())}))[
+        "survey"
+    ]
     point = parse_point(until, where="restore_until")
     assert target_choice.choose_log({"es1": upgraded, "es2": old}, point, "orders", "").source["machine"] == "es2"
     unfit = {**upgraded["offers"][0], "machine": "es1"}

@@ -36,7 +36,7 @@ class Stored(Original):
     def __init__(self, cluster: Cluster, gets: list[str]) -> None:
         super().__init__(cluster)
         self.db, self.gets = cluster.db["es1"], gets
-        self.params = {"repository": str(self.db.with_name("repository.json")), "cluster": "orders", "target": "orders"}
+        self.access = stored_task.Access("orders", str(self.db.with_name("repository.json")), "orders")
 
     def back_up_after(self, *events: int) -> str:
         self.write(*events)
@@ -54,19 +54,19 @@ class Stored(Original):
         return next(self.root.glob(f"objects/{digest}*"))
 
     def list_stored(self, **given: str) -> t.Any:
-        return stored_task.list_stored({**self.params, **given})["stored"]
+        return stored_task.list_stored(self.access._replace(**given))
 
     def describe(self, name: str = "") -> t.Any:
         name = name or self.list_stored()["latest"]
         self.gets.clear()
-        return stored_task.describe_stored(self.params, name)
+        return stored_task.describe_stored(self.access, name)
 
     def plan(self, name: str = "") -> Blueprint:
         return Blueprint.unpack(self.describe(name)["blueprint"])
 
     def open_stager(self) -> stored_files.RepositoryStager:
         data_dirs = {"db": self.db, "index": self.db / "index"}
-        return stored_files.RepositoryStager(data_dirs, self.plan(), self.params["repository"])
+        return stored_files.RepositoryStager(data_dirs, self.plan(), self.access.settings_file)
 
 
 @pytest.fixture

@@ -40,12 +40,12 @@ stored = test_stored_files.stored
 
 
 def find(stored: Stored, until: object) -> t.Any:
-    return stored_task.find_stored_point(stored.params, str(until)).at._asdict()
+    return stored_task.find_stored_point(stored.access, str(until)).at._asdict()
 
 
 def receive(stored: Stored, name: str) -> backup_manifest.Backup:
     backups = stored.cluster.open_store("es1")
-    stored_task.receive(backups, name, stored.params["repository"], "")
+    stored_task.receive(backups, name, stored.access.settings_file, "")
     return backup_manifest.load(backups.path / name)
 
 
@@ -181,7 +181,7 @@ def test_latest_is_never_a_log_without_events_of_clients(stored: Stored, monkeyp
 
 def test_latest_is_in_doubt_after_a_gap_or_an_unreadable_later_backup(stored: Stored) -> None:
     name = stored.back_up_after(1)
-    assert "warnings" not in stored_task.list_stored(stored.params)
+    assert "warnings" not in stored_task.list_stored(stored.access)
     for time, is_in_doubt in (("20261218T120002Z", False), ("20261218T120003Z", True)):
         (stored.root / f"backups/{time}-es2-database").write_text("torn")
         found = stored.list_stored()
@@ -195,8 +195,8 @@ def test_latest_is_in_doubt_after_a_gap_or_an_unreadable_later_backup(stored: St
     found = stored.list_stored()
     assert (found["doubt"]["code"], found["doubt_until"]) == ("backup-missing", "20261218T120004Z")
     damage(stored.root / "backups" / name)
-    result = stored_task.list_stored(stored.params)
-    assert (result["stored"]["doubt"]["code"], len(result["warnings"])) == ("backup-unknown", 3)
+    result = stored.list_stored()
+    assert (result["doubt"]["code"], len(result["warnings"])) == ("backup-unknown", 3)
 
 
 def test_a_wrong_or_missing_repository_does_not_pass_for_an_empty_one(stored: Stored) -> None:

@@ -1,0 +1,44 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Preflight for playbook site, together with what two of its later steps would each read in a call of their own."""
+
+from __future__ import annotations
+
+import contextlib
+import typing as t
+
+from ...common.dry_runs import read_only
+from ...common.errors import EventStoreError
+from ...config.certificates import placement
+from ...config.plan_types import InspectedMachine
+from ...config.state_types import HostState
+from ...service.providers import systemd
+from ..software import host_updates
+from . import preflight
+
+
+class Found(t.NamedTuple):
+    """``certificate`` and ``protection`` are None where unknown. The step then asks, and reports its own failure."""
+
+    look: HostState
+    certificate: placement.Examination | None = None
+    protection: host_updates.Protection | None = None
+
+
+@read_only
+def inspect(
+    machine: InspectedMachine, place: placement.Place | None, services: t.Sequence[str], *, controller_time: float
+) -> Found:
+    """Also examine the certificate in ``place``, and find what these ``services`` lack against automatic updates."""
+    look = preflight.inspect(machine, controller_time=controller_time)
+    if look["problems"]:
+        return Found(look)
+    certificate = protection = None
+    with contextlib.suppress(EventStoreError, OSError, ValueError):
+        if place:
+            certificate = placement.examine(place)
+        if systemd.runs(machine["provider"]):
+            protection = host_updates.protect(services, check=True)
+    if certificate and certificate.present.bundle and (look["absent_user"] or look["absent_group"]):
+        certificate = None  # whether its key is private depends on the ID that the account will get
+    return Found(look, certificate, protection)

@@ -1,0 +1,179 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""What a deployment and a restore set in the database, once the cluster has quorum."""
+
+from __future__ import annotations
+
+import typing as t
+from dataclasses import replace
+
+from ansible.errors import AnsibleError
+
+from ...module_utils.cluster.admin import regain
+from ...module_utils.cluster.admin.client import Admin
+from ...module_utils.cluster.admin.nodes import find_living_nodes
+from ...module_utils.cluster.admin.regain import LOADING_S
+from ...module_utils.cluster.admin.users import AGREE_S, OLD_LOGINS, OWN_USER
+from ...module_utils.cluster.gossip.default_password import CURRENT, PASSWORD
+from ...module_utils.common.errors import EventStoreError, GossipError, HostError, Playbook, Remedy, end_sentence
+from ...module_utils.common.http import tls
+from ...module_utils.common.wait import wait_until
+from ...module_utils.config.plan_types import list_voting_nodes
+from ...module_utils.database import identity
+from ...module_utils.host.coordination import ModuleFailed
+from ..common import admin_login, host_calls, kept_secrets
+from ..common.action import Action, TaskFailure
+from . import access, first_passwords, new_secrets
+
+_FORMER_LOGIN = (
+    "If the administrator had another password then, give the next run that one as eventstore_admin_password "
+    "(-e @FILE), and list the user with the current one in eventstore_users."
+)
+_IDENTITY = ("CertificateFile", "CertificatePrivateKeyFile", "CertificatePrivateKeyPassword")
+
+
+class Outcome(t.NamedTuple):
+    """``lines``: for the summary of the play. ``default_passwords``: the users that have it; None if not asked."""
+
+    is_changed: bool = False
+    lines: t.Sequence[str] = ()
+    default_passwords: t.Sequence[str] | None = None
+    has_restarted: bool = False  # a node, so the cluster has another leader
+    failure: TaskFailure | None = None  # to raise after the lines
+
+
+def _update_access(action: Action) -> Outcome:
+    """Apply the inventory's users to an existing cluster. A failure waits for the summary of the play."""
+    try:
+        changes, problems = access.update(action, action.login)
+    except EventStoreError as error:
+        text = f"The hosts are deployed, but the users or the default ACL are not those of the inventory: {error}"
+        return Outcome(failure=TaskFailure(text, error.codes, error.remedies))
+    heading = "The hosts are deployed, but not everything was applied to the database:"
+    failure = TaskFailure.of([problem.facts() for problem in problems], heading) if problems else None
+    verb = "would be changed" if action._task.check_mode else "changed"
+    return Outcome(bool(changes), [f"Users {verb}: {'; '.join(changes)}"] if changes else [], failure=failure)
+
+
+def finish_deployment(action: Action, *, has_quorum: bool, applies_access: bool = True) -> Outcome:
+    """Finish the creation of a cluster, or else apply the inventory's users if ``applies_access``."""
+    request = first_passwords.read_request(action)
+    if request and request.is_new and action._task.check_mode:
+        return _describe_dry_run(request)
+    if not has_quorum or not admin_login.has_own_users(action.plan) or action.plan.get("is_unmanaged"):
+        return Outcome()
+    if not (request and first_passwords.is_unfinished(action, request)):
+        return _update_access(action) if applies_access else Outcome()
+    # Before the password of admin, whose change tells a later run that nothing is left to do.
+    is_acl_due = request.is_new or first_passwords.is_created_with_acl(action)
+    lines = access.close(action, request.first_login) if is_acl_due else []
+    restarted = ""
+    try:
+        done = first_passwords.set_passwords(action, request)
+    except TaskFailure as error:
+        if not (request.is_new and OLD_LOGINS in first_passwords.list_codes(error)):
+            raise
+        restarted = access.restart_leader(action)  # no application uses the cluster yet
+        done = first_passwords.set_passwords(action, request)
+    if not done:
+        return Outcome(bool(lines), lines)
+    names = ", ".join(sorted({change.partition(": ")[0] for change in done["changes"]}))
+    if restarted:
+        lines.append(f"Users and passwords set. {restarted} was restarted, because it had kept the old ones")
+    elif names:
+        lines.append(f"Users and passwords {'would be set' if action._task.check_mode else 'set'}: {names}")
+    hints = new_secrets.describe(action)
+    return Outcome(bool(lines), [*lines, *hints], done["default_passwords"], has_restarted=bool(restarted))
+
+
+def _describe_dry_run(request: first_passwords.Request) -> Outcome:
+    if request.users is None or (request.keeps_first_password and not request.users):
+        return Outcome()
+    if request.login.is_kept:
+        return Outcome(True, ["A password for admin would be generated, and kept on the hosts"])
+    return Outcome(True, ["The passwords of the inventory would be set"])
+
+
+def expects_first_quorum(action: Action) -> bool:
+    """Tell whether a cluster may lack its passwords, and the batches so far have started a majority of its voters."""
+    if action._task.check_mode or not first_passwords.read_request(action):
+        return False
+    hosts = list(action.variables["ansible_play_hosts"])
+    started = hosts[: hosts.index(action.variables["ansible_play_batch"][-1]) + 1]
+    seen = identity.index_seen_nodes(action.preflight_results)
+    voters = list_voting_nodes(action.plan)
+    running = [name for name in voters if name.partition("/")[0] in started or seen.get(name, {}).get("running")]
+    return len(running) >= action.plan["quorum_size"]
+
+
+def finish_restore(action: Action) -> Outcome:
+    """Make sure that the run can log in to a restored database, and apply the inventory's users."""
+    if not admin_login.has_own_users(action.plan):
+        return Outcome()
+    try:
+        lines = _regain_login(action)
+        changes = access.restore(action, action.login)
+        _require_kept_login(action)
+    except (EventStoreError, AnsibleError) as error:
+        remedy = Remedy("When that is fixed", Playbook("users"), Playbook("definitions"))
+        reason = error.text if isinstance(error, TaskFailure) else str(error)
+        raise TaskFailure(
+            "The data are back, and the cluster is running, so do not restore again. But it may still have the users, "
+            f"passwords and default ACL of the backup: {end_sentence(reason)} {_FORMER_LOGIN} {remedy}",
+            remedies=[remedy],
+        ) from None
+    lines += [f"Applied from the inventory: {'; '.join(changes)}"] if changes else []
+    return Outcome(bool(lines), lines)
+
+
+def _require_kept_login(action: Action) -> None:
+    """Raise GossipError if a database without TLS, where no certificate can set it, refuses the generated login."""
+    plan, login = action.plan, action.login
+    if plan["tls"] or not login.is_kept:
+        return
+    trust = action.load_trust(plan["tls"])
+    leader, admin = find_living_nodes(plan["endpoints"], trust)[0], Admin(trust, login.user, login.password)
+    waited = wait_until(lambda: admin.get([leader], CURRENT)[0], lambda got: got.status == 200, timeout_s=LOADING_S)
+    if not waited.ok:
+        raise GossipError(f"the leader does not accept the generated password of {login.user}: {waited.last.text}")
+
+
+def _regain_login(action: Action) -> list[str]:
+    """If the nodes refuse the run's login, set it with the certificate of a node. Return what was done."""
+    plan, login = action.plan, action.login
+    hosts = [host for host in action.variables["ansible_play_hosts"] if plan["hosts"][host]["certificates"]]
+    hosts = [host for host in hosts if plan["hosts"][host]["platform"] == "linux"]
+    if not (plan["tls"] and hosts) or login.password in ("", PASSWORD):
+        return []
+    trust = action.load_trust(plan["tls"])
+    leader = find_living_nodes(plan["endpoints"], trust)[0]
+
+    def log_in(user: str) -> int:
+        return Admin(trust, user, login.password).get([leader], CURRENT)[0].status
+
+    if wait_until(lambda: log_in(login.user), lambda status: status in (200, 401), timeout_s=LOADING_S).last != 401:
+        return []
+    user = OWN_USER if login.is_kept else login.user
+    options = plan["hosts"][hosts[0]]["nodes"][0]["options"]
+    authorities = tls.read_ca_certificates(action._find_needle("files", plan["tls"]["ca"]))
+    files = [str(options.get(name) or "") for name in _IDENTITY]
+    try:
+        host_calls.call_on(
+            action, hosts[0], regain.grant_as_node, plan["endpoints"], authorities, files, user, password=login.password
+        )
+    except ModuleFailed as failure:
+        raise HostError(str(failure), where=hosts[0]) from None
+    if login.is_kept:
+        adopt_own_user(action)
+    wait_until(lambda: log_in(user), lambda status: status == 200, timeout_s=AGREE_S)
+    if not login.is_kept:
+        return [f"The restored database had another password for {user}. It now has that of the inventory."]
+    return [
+        f"The playbooks now log in as {user}, with the generated password. admin has that of the restored database.",
+        *new_secrets.describe(action),
+    ]
+
+
+def adopt_own_user(action: Action) -> None:
+    """Record on the hosts that the generated password now belongs to OWN_USER."""
+    kept_secrets.change(action, replace(kept_secrets.read(action), user=OWN_USER))

@@ -1,0 +1,89 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The steps of playbook definitions: users, the default ACL, projections and subscriptions, in this order.
+
+All entries are checked against the cluster before the first one is written. With users, the default password of the
+administrator is replaced, and no other default password may stay. A dry run logs in with the default password while
+that is still set.
+"""
+
+from __future__ import annotations
+
+import re
+import typing as t
+
+from ansible.utils.display import Display
+
+from ...module_utils.cluster.admin import all_definitions, nodes, projection_definitions, streams, users
+from ...module_utils.cluster.admin.definitions import Definition
+from ...module_utils.common import keys
+from ...module_utils.host.coordination import Note
+from ..cluster.query_files import read_projections
+from ..common.action import Arguments, Spec
+from ..common.inventory_variables import Reader
+from ..common.passwords import require_typed_passwords, warn_of_undefined
+from ..common.playbook_options import read_given
+from ..common.remote import notes
+from ..deploy.lasting_secrets import require_logins
+from . import report
+
+if t.TYPE_CHECKING:
+    from ..common.step import StepResult, Task
+
+# The variables, without the prefix eventstore_.
+DEFINED: Spec = {
+    "users": {"type": "list", "elements": "dict", "default": [], "options": users.SPEC},
+    "default_acl": {"type": "dict", "options": streams.ACL},
+    "projections": {"type": "list", "elements": "dict", "default": [], "options": projection_definitions.SPEC},
+    "subscriptions": {"type": "list", "elements": "dict", "default": [], "options": streams.SUBSCRIPTION},
+}
+_RESET: Spec = {"reset": {"type": "list", "elements": "str", "default": []}}
+CHANGES = Note[list[str]]("changed definitions")
+
+
+def apply(task: Task) -> StepResult:
+    """Change what differs from the inventory."""
+    login, cluster = task.read_login(), task.plan["cluster"]
+    given = _read_variables(task, login.password)
+    wanted_users = users.read(given["users"], login.user)
+    has_acl = any((given["default_acl"] or {}).values())
+    wanted: list[Definition] = [streams.DefaultAcl(given["default_acl"])] if has_acl else []
+    wanted += read_projections(task, given["projections"], given["reset"])
+    wanted += map(streams.Subscription, given["subscriptions"])
+    if not wanted_users and not wanted:
+        return {"changes": []}
+    context = task.load_trust(cluster["tls"])
+    living = nodes.find_living_nodes(cluster["endpoints"], context)
+    admin = users.Wanted(login.user, login.password)
+    done = all_definitions.apply_users_and_definitions(
+        living, context, admin, wanted_users, wanted, check=task.is_dry_run, cluster=cluster
+    )
+    notes.keep(CHANGES, done["changes"])
+    return done
+
+
+def show(task: Task) -> None:
+    """Print a line for each entry that was changed. It is a task of its own, so that the lines follow the diff."""
+    lines = []
+    for change in notes.recall(CHANGES) or ():
+        line = re.sub(" password$", " password set", change)
+        lines.append(line.replace(": ", " would be changed: ", 1) if task.is_dry_run else line)
+    report.tell(task, lines=lines or ["The database has everything that the inventory defines"])
+
+
+def _read_variables(task: Task, password: str) -> Arguments:
+    """Return the definitions with their defaults; raise for an unknown key, and for a password that would not last."""
+    reader = Reader.of(task)
+    given = {name: value for name in DEFINED if (value := reader.read_if_defined(f"eventstore_{name}"))}
+    for warning in warn_of_undefined([name for name in DEFINED if name not in given], task.variables, task._templar):
+        Display().warning(warning)  # not in the result: it explains the error that may follow
+    keys.require_known(
+        unknown
+        for name, option in DEFINED.items()
+        for unknown in keys.describe_unknown_keys(given.get(name), option["options"], name, streams.SERVER_NAMES)
+    )
+    reset = read_given(task.variables, task._templar).read("reset_projections") or []
+    valid = task.validate_arguments({**given, "reset": reset}, DEFINED | _RESET)
+    require_typed_passwords({**given, "password": password}, task.variables, task._templar)
+    require_logins(task)
+    return valid

@@ -1,0 +1,99 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Compares the options of running nodes with the plan, and the users and the default ACL with the inventory.
+
+It does not compare secrets, which nodes do not show, or the sections of plugins.
+"""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible.utils.display import Display
+
+from ...module_utils.cluster.admin import nodes
+from ...module_utils.cluster.admin.client import Admin
+from ...module_utils.common.errors import GossipError, ProblemFacts
+from ...module_utils.common.untrusted_input import parse_json
+from ...module_utils.common.versions import is_release
+from ...module_utils.deploy.deployed.following import follow_addresses
+from ...module_utils.deploy.drift import find_drift
+from ...module_utils.deploy.plan.starts import compute_effective_options
+from ..common.action import TaskFailure
+from ..common.passwords import warn_of_undefined
+from ..common.terminal import show
+from ..deploy import access, own_variables
+
+if t.TYPE_CHECKING:
+    from ...module_utils.cluster.gossip.view import Target
+    from ...module_utils.common.errors import Problem
+    from ..common.step import StepResult, Task
+
+
+class Comparison(t.NamedTuple):
+    """The nodes that have shown their options, and a problem for each difference."""
+
+    compared: list[str]
+    problems: list[ProblemFacts]
+
+
+def check_planned(task: Task) -> StepResult:
+    """Ask the nodes at their planned addresses. Only unless ``is_as_planned`` are the hosts worth a login."""
+    found = compare(task)
+    is_as_planned = not found.problems and len(found.compared) == len(nodes.list_database_nodes(task.plan["endpoints"]))
+    if is_as_planned:
+        _show(found)
+    return {"is_as_planned": is_as_planned}
+
+
+def check_deployed(task: Task) -> None:
+    """Ask the nodes at the addresses that were found on their hosts, and fail if they differ from the plan."""
+    looks = task.read_looks()
+    task.plan = follow_addresses(task.plan, looks)
+    found = compare(task)
+    if found.problems:
+        of_hosts = (problem for look in looks.values() for problem in look.get("problems", ()))
+        raise TaskFailure.of([*(each for each in of_hosts if each["code"] == own_variables.CODE), *found.problems])
+    _show(found)
+
+
+def _show(found: Comparison) -> None:
+    show(f"As planned: {', '.join(found.compared)}")
+
+
+def compare(task: Task, silent: t.Container[str] = ()) -> Comparison:
+    """Compare the nodes of the task's plan, except those that were ``silent``: one that hangs would cost 10 s."""
+    for warning in warn_of_undefined(["password"], task.variables, task._templar):
+        Display().warning(warning)  # not in the result: it explains the error that may follow
+    targets = [target for target in nodes.list_database_nodes(task.plan["endpoints"]) if target.name not in silent]
+    compared: list[str] = []
+    try:
+        problems = list(_find_differences(task, targets, compared))
+    except GossipError as error:  # status still shows what needs no user
+        problems = [error.as_problem("options-unknown")]
+    return Comparison(compared, [problem.facts() for problem in problems])
+
+
+def _find_differences(task: Task, targets: list[Target], compared: list[str]) -> t.Iterator[Problem]:
+    plan, login, trust = task.plan, task.login, task.load_trust(task.plan["tls"])
+    named = {f"{host}/{node['name']}": node for host, machine in plan["hosts"].items() for node in machine["nodes"]}
+    admin = Admin.of(targets, trust, login.user, login.password)
+    targets = _drop_other_version(targets, Admin(trust), plan["version"])
+    unplanned = access.list_unplanned_options(task)
+    for target, answer in zip(targets, admin.get(targets, "/info/options")):
+        if answer.status == 401:
+            raise admin.refusal(target, "read the options of nodes")
+        if answer.status == 200:
+            compared.append(target.name)
+            running = [option for option in parse_json(answer.body) if option.get("name") not in unplanned]
+            yield from find_drift(compute_effective_options(plan["version"], named[target.name]), running, target.name)
+    yield from access.compare(task, login, [target for target in targets if target.name in compared])
+
+
+def _drop_other_version(targets: list[Target], anonymous: Admin, version: str) -> list[Target]:
+    """During an upgrade, return only the nodes of the planned version: the others have other defaults."""
+    planned = []
+    for target, info in zip(targets, anonymous.get(targets, "/info")):
+        if not info.error and is_release(str(parse_json(info.body)["esVersion"]), version):
+            planned.append(target)
+    return planned or targets

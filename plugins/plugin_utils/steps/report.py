@@ -1,0 +1,129 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Prints what a playbook has done, or why it fails, in the terminal and as an HTML report.
+
+Any step can end its playbook with ``tell``, ``outcome`` or ``publish``. ``summary.py`` first waits for the cluster.
+"""
+
+from __future__ import annotations
+
+import typing as t
+from dataclasses import dataclass
+from datetime import datetime, timezone
+
+from ansible import constants
+
+from ...module_utils.cluster.gossip.types import GossipFacts
+from ...module_utils.common.errors import format_problem_lines
+from ...module_utils.config.state_types import get_host_state
+from ...module_utils.deploy.reports import overview
+from ...module_utils.deploy.reports.summary import format_machine_notes, format_play_outcome
+from ...module_utils.deploy.upgrade.turns import format_restart_table, list_watched_restarts
+from ..common import kept_authority
+from ..common.action import TaskFailure
+from ..common.playbook_options import read_given
+from ..common.terminal import show
+
+if t.TYPE_CHECKING:
+    from ..common.action import Action
+
+SUPPORT_CODES = ("support-ends", "known-defect")
+# Names of Ansible's settings, so that an operator's own colours hold; they are empty where NO_COLOR is set.
+_COLOURS = {overview.GOOD: "COLOR_OK", overview.BAD: "COLOR_ERROR", overview.DOUBTFUL: "COLOR_CHANGED"}
+
+
+@dataclass(frozen=True)
+class Report:
+    """The state of a cluster, and the ``lines`` that say what the play has done.
+
+    ``failure``: why the play fails. ``cause``: the error of an earlier task that has led to it, which the terminal has
+    shown already. ``backups`` and ``operation``: as for ``page.view``.
+    """
+
+    gossip: GossipFacts
+    lines: t.Sequence[str] = ()
+    failure: str = ""
+    cause: str = ""
+    backups: t.Sequence[t.Mapping[str, str]] = ()
+    operation: t.Mapping[str, object] | None = None
+
+
+def tell(task: Action, *, lines: list[str], failure: str = "") -> None:
+    """Print lines about the whole play. Then fail with ``failure``, unless it is empty."""
+    del task
+    for line in lines:
+        show(line)
+    if failure:
+        raise TaskFailure(failure)
+
+
+def outcome(task: Action, *, done: str) -> None:
+    """Print the lines of ``format_outcome``."""
+    tell(task, lines=format_outcome(task, done))
+
+
+def format_outcome(task: Action, done: str) -> list[str]:
+    """Say on which hosts the play is ``done``, such as stopped, on which it has failed, and which --limit excludes."""
+    hosts, left = task.variables["ansible_play_hosts_all"], task.variables["ansible_play_hosts"]
+    return format_play_outcome(task.plan, done, hosts, left, check=task.is_dry_run)
+
+
+def publish(task: Action, report: Report, shown: t.Sequence[overview.Line] | None = None) -> None:
+    """Print a report, write it to eventstore_report if that is set, also in a dry run, and raise its failure.
+
+    ``shown``: what the terminal gets in place of the table and the lines.
+    """
+    for line in [*format_table(task, report), *map(overview.Line, report.lines)] if shown is None else shown:
+        show(line.text, color=getattr(constants, _COLOURS[line.tone]) if line.tone in _COLOURS else None)
+    if path := read_given(task.variables, task._templar).read("eventstore_report"):
+        _write_page(task, report, path)
+    if report.failure:
+        raise TaskFailure(f"{report.failure}. Its error is above." if report.cause else report.failure)
+
+
+def format_table(task: Action, report: Report, *, is_status: bool = False) -> list[overview.Line]:
+    """Return a line for each node, and the problems. The dry run of a first deployment raises no alarm."""
+    plan, gossip = task.plan, report.gossip
+    if task.is_dry_run and report.lines and overview.is_new(gossip, _find_running(task)):
+        advice = [problem for problem in gossip["problems"] if problem["code"] in SUPPORT_CODES]
+        lines = (overview.Line(line, overview.DOUBTFUL) for line in format_problem_lines(advice))
+        return [overview.Line(f"{plan['cluster_name']}: no server runs yet"), *lines]
+    is_brief = (is_status and gossip["healthy"]) or bool(plan.get("is_unmanaged"))
+    if not is_brief and kept_authority.is_used(task, plan):  # the printed command fetches it to there
+        plan = {**plan, "tls": {"ca": "."}}
+    return overview.format_cluster_table(gossip, plan, brief=is_brief, is_status=is_status)
+
+
+def _find_running(task: Action) -> dict[str, bool]:
+    """Map each host that preflight has inspected to whether a server runs there."""
+    hostvars = task.variables.get("hostvars", {})
+    looks = {host: get_host_state(hostvars[host]) for host in task.variables.get("ansible_play_hosts_all", [])}
+    return {
+        host: bool(look.get("running")) or any(node.get("running") for node in look["nodes"])
+        for host, look in looks.items()
+        if "nodes" in look
+    }
+
+
+def _write_page(task: Action, report: Report, path: str) -> None:
+    # Imported here, because most plays write no report, and it needs the code that reads a log.
+    from ..recovery.page import render
+    from ..recovery.page_parts import write_report
+
+    hosts = {str(host): task.variables["hostvars"][host] for host in task.variables.get("ansible_play_hosts_all", [])}
+    notes = format_machine_notes({host: get_host_state(values).get("notes", []) for host, values in hosts.items()})
+    timeline, after = list_watched_restarts(hosts), report.gossip.get("watched")
+    # The HTML report has the notes below, and a timeline in place of the table of restarts, whose last line is the sum.
+    elsewhere = [*notes, *(format_restart_table(hosts, after)[:-1] if after else [])]
+    page = render(
+        report.gossip,
+        task.plan,
+        asked=datetime.now(timezone.utc),
+        failure=f"{report.failure}: {report.cause}" if report.cause else report.failure,
+        operation=report.operation,
+        notes=notes,
+        backups=report.backups,
+        outcome=[line for line in report.lines if line not in elsewhere],
+        turns=[*timeline, ("", after)] if timeline and after else timeline,
+    )
+    write_report(path, page)

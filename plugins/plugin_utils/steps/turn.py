@@ -1,0 +1,165 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The steps of ``roles/services/tasks/turn.yml``, and those with which a playbook prepares its turns."""
+
+from __future__ import annotations
+
+import contextlib
+import typing as t
+from dataclasses import dataclass
+
+from ...module_utils.cluster.gossip.types import get_gossip
+from ...module_utils.common.errors import EventStoreError
+from ...module_utils.host.coordination import ModuleFailed, Notes
+from ..common.action import TaskFailure
+from ..common.refusals import describe_failure
+from ..common.remote import notes
+from ..deploy.hooks import read_settings
+from ..service import schedule
+from ..service.schedule import Stage, Turn
+from ..service.service_calls import require_success
+from . import backlogs, hooks, summary, support
+
+if t.TYPE_CHECKING:
+    from ..common.step import StepResult, Task
+
+
+@dataclass(frozen=True)
+class Failure:
+    """The error that Ansible has shown. ``task``: its name; empty if an include or another host has failed."""
+
+    task: str
+    error: str
+    codes: t.Sequence[str] = ()
+
+
+_FAILURES = Notes[Failure]("failure of the turn")
+_NOT_NOW = {"is_now": False, "has_hooks": False}
+
+
+def await_start(task: Task, *, done: str, restarts: bool = False) -> StepResult:
+    """Do as ``await_cluster``. A dry run takes no turns, so it prints its summary here."""
+    stopping = schedule.list_needing(task.variables["ansible_play_hosts"])
+    return await_cluster(
+        task, summary.Ending(done=done, stopping=stopping, restarts=restarts, is_shown=task.is_dry_run)
+    )
+
+
+def await_cluster(task: Task, ending: summary.Ending) -> StepResult:
+    """Wait until the first turn can begin. ``unfinished``: the hosts that must first finish an earlier run's hooks.
+
+    A host whose node is not in sync keeps those hooks for its turn.
+    """
+    answer = summary.finish(task, ending)
+    unfinished = hooks.list_unfinished(task.variables["ansible_play_hosts"])
+    return {**answer.to_result(), "unfinished": [host for host in unfinished if host not in answer.excused]}
+
+
+def protect_backlogs(task: Task) -> None:
+    """Do as ``backlogs.protect`` for the hosts that need a turn."""
+    if stopping := schedule.list_needing(task.variables["ansible_play_hosts"]):
+        backlogs.protect(task, stopping=stopping)
+
+
+def decide(task: Task) -> StepResult:
+    """Decide whether this host takes its turn now. The leader's host lets the others pass, but only once."""
+    turn = schedule.find_turn(task.host)
+    if turn is None or not schedule.list_waiting([task.host]):
+        return _NOT_NOW
+    if turn.spares_leader and _can_wait(task) and _has_leader(task):
+        schedule.advance(task.host, Stage.POSTPONED)
+        return _NOT_NOW
+    schedule.advance(task.host, Stage.BEGUN)
+    has_hooks = turn.runs_hooks and bool(read_settings(task).keys() - {"patch"})
+    return {"is_now": True, "has_hooks": has_hooks, "services": list(turn.services)}
+
+
+def begin(task: Task) -> StepResult:
+    """Do as ``decide`` in a playbook that has chosen this host by itself, and prints no summary after a failure."""
+    schedule.assign(task, task.host, Turn("", is_rehearsed=True, spares_leader=False))
+    return decide(task)
+
+
+def _can_wait(task: Task) -> bool:
+    """Tell whether this is the host's first chance, and another host has yet to get its own."""
+    due = [host for host in task.variables["ansible_play_hosts"] if schedule.find_stage(host) is Stage.DUE]
+    return task.host in due and len(due) > 1
+
+
+def _has_leader(task: Task) -> bool:
+    asked = {"cluster": task.plan["cluster"], "await_election": True, "await_logs": False}  # the stop judges the logs
+    leader = get_gossip(require_success(task.run_step("es_gossip_facts", asked)))["master"]
+    return bool(leader and leader["host"] == task.host)
+
+
+def try_write(task: Task) -> StepResult:
+    """Write a test event and read it from every node, if eventstore_turn asks for that."""
+    if not read_settings(task).get("canary"):
+        return {"skipped": True}
+    cluster = task.resolve(task.variables.get("services_canary")) or task.plan["cluster"]
+    return task.run_step("es_canary", {"cluster": cluster})
+
+
+def note_work(task: Task) -> None:
+    schedule.advance(task.host, Stage.WORKED)
+
+
+def keep_evidence(task: Task) -> StepResult:
+    """After a failure, tell the next run about the hooks, and collect a support bundle if the operator wants one."""
+    changed = hooks.record_failure(task)
+    if directory := read_settings(task).get("support"):
+        with contextlib.suppress(EventStoreError, ModuleFailed, TaskFailure):  # the first error is the one to report
+            support.collect(task, directory=directory)
+    return {"changed": changed}
+
+
+def pass_on(task: Task) -> StepResult:
+    """End a rescue that only cleans up: fail again, without repeating the error."""
+    failure = _read_failure(task)
+    notes.keep(_FAILURES.of(task.host), failure)
+    is_alone = set(task.variables["ansible_play_batch"]) <= {task.host}
+    unnamed = "An include" if is_alone else "An include or another host"
+    what = f"The task '{failure.task}'" if failure.task else unnamed
+    bundle = notes.recall(support.ARCHIVE)
+    where = f" What explains it is in {bundle}" if bundle else ""
+    codes = f" [{', '.join(failure.codes)}]" if failure.codes else ""  # for an operator's rescue
+    return {"failed": True, "msg": f"{what} has failed. Its error is above.{where}{codes}"}
+
+
+def fail(task: Task) -> StepResult:
+    """End the playbook after a failed turn, with the state of the cluster and the hosts that are done."""
+    turn = schedule.find_turn(task.host)
+    if not (turn and turn.done):
+        return pass_on(task)
+    failure = _read_failure(task)
+    left = f"The 'after' hooks have NOT finished on {task.host}. The next run of this playbook begins with them."
+    ending = summary.Ending(
+        done=turn.done,
+        lines=[left] if hooks.list_unfinished([task.host]) else [],
+        failure=f"{task.host} has failed" + (f" at the task '{failure.task}'" if failure.task else ""),
+    )
+    finished = [host for host in task.variables["ansible_play_hosts_all"] if _is_done(host, failed=task.host)]
+    return summary.fail_turn(task, ending, finished=finished, is_restart=turn.is_restart, cause=failure.error)
+
+
+def _is_done(host: str, *, failed: str) -> bool:
+    turn, stage = schedule.find_turn(host), schedule.find_stage(host)
+    if host == failed:
+        return stage is Stage.WORKED
+    return stage in (Stage.BEGUN, Stage.WORKED) or bool(turn and turn.is_restart and not turn.is_needed)
+
+
+def _read_failure(task: Task) -> Failure:
+    """Return the failure that has led to this rescue, or the first one if an inner rescue has passed it on.
+
+    Ansible names none if an include fails, or if any_errors_fatal sends a host into a rescue for another's failure.
+    """
+    failed, result = task.variables.get("ansible_failed_task"), task.variables.get("ansible_failed_result")
+    if not (failed and result):
+        return Failure("", "see the output of Ansible")
+    if (failed.get("args") or {}).get("run") == "turn.pass_on":
+        return notes.need(_FAILURES.of(task.host))
+    items = [each for each in result.get("results") or () if isinstance(each, t.Mapping)]
+    codes = dict.fromkeys(str(code) for each in (result, *items) for code in each.get("codes") or ())
+    error = "its error is hidden by no_log" if failed.get("no_log") else describe_failure(result)
+    return Failure(str(failed.get("name") or failed["action"]), error, list(codes))  # a hook's task may have no name

@@ -1,8 +1,0 @@
-# SPDX-License-Identifier: GPL-3.0-or-later
----
-- name: Remove the services and the configuration of the manager and its database nodes
-  ansible.builtin.include_role:
-    name: eventstore.cluster.services
-    tasks_from: of_kind
-  vars:
-    services_entry: remove

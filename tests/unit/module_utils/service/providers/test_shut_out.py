@@ -1,0 +1,75 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The drop-in against replaced hosts. The scenario replace tries it on running nodes."""
+
+from __future__ import annotations
+
+import typing as t
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import names
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import shut_out, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+
+
+@pytest.fixture
+def loaded(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> list[str]:
+    """The drop-ins that systemd has read at its last reload."""
+    paths: list[str] = []
+
+    def run(argv: list[str]) -> tuple[int, str, str]:
+        assert argv == ["systemctl", "daemon-reload"]
+        paths[:] = map(str, tmp_path.glob("*/*.conf"))
+        return 0, "", ""
+
+    state = {"LoadState": "loaded", "NeedDaemonReload": "no"}
+    monkeypatch.setattr(systemd, "UNITS", tmp_path)
+    monkeypatch.setattr(systemd, "verify", lambda *_given: [])
+    monkeypatch.setattr(systemd, "show", lambda *_given: {**state, "DropInPaths": " ".join(paths)})
+    monkeypatch.setattr(shut_out.programs, "run", run)
+    return paths
+
+
+def apply(deny: t.Sequence[str] = (), admit: t.Sequence[str] = (), *, check_mode: bool = False) -> bool:
+    result = Outcome()
+    shut_out.apply("es", {"deny": list(deny), "admit": list(admit)}, result, check_mode=check_mode)
+    return result.changed
+
+
+def test_an_address_stays_until_the_inventory_has_it_again(loaded: list[str], tmp_path: Path) -> None:
+    assert [apply(["10.0.0.3"]), apply(["10.0.0.3"]), apply(), apply(["10.0.0.2"])] == [True, False, False, True]
+    assert Path(loaded[0]).read_text().endswith("\n[Service]\nIPAddressDeny=10.0.0.2 10.0.0.3\n")
+    assert apply(["10.0.0.3"], admit=["10.0.0.3"])
+    assert shut_out.read("es") == ["10.0.0.2"]
+    assert apply(admit=["10.0.0.2"])
+    assert (loaded, list(tmp_path.iterdir())) == ([], [])
+
+
+def test_a_run_that_was_interrupted_before_the_reload_is_finished(loaded: list[str]) -> None:
+    apply(["10.0.0.3"])
+    loaded.clear()
+    assert apply(["10.0.0.3"])
+    assert loaded
+
+
+@pytest.mark.usefixtures("loaded")
+def test_neither_a_dry_run_nor_an_invalid_unit_is_written(monkeypatch: pytest.MonkeyPatch) -> None:
+    assert apply(["10.0.0.3"], check_mode=True)
+    monkeypatch.setattr(systemd, "verify", lambda *_given: ["it has a bad setting"])
+    with pytest.raises(ServiceError, match="bad setting"):
+        apply(["10.0.0.3"])
+    assert shut_out.read("es") == []
+
+
+@pytest.mark.usefixtures("loaded")
+def test_a_name_of_the_inventory_admits_its_address(monkeypatch: pytest.MonkeyPatch) -> None:
+    def lookup(name: str, _timeout_s: float) -> list[str]:
+        if name != "es4.example.org":
+            raise OSError("no such name")
+        return ["10.0.0.4"]
+
+    monkeypatch.setattr(names, "lookup", lookup)
+    apply(["10.0.0.3", "10.0.0.4"], admit=["es4.example.org", "es5.example.org"])
+    assert shut_out.read("es") == ["10.0.0.3"]

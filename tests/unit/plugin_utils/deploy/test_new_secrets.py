@@ -1,0 +1,130 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a new cluster gets generated, and when it is refused instead."""
+
+from __future__ import annotations
+
+import typing as t
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.cluster_secrets import Secrets
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import admin_login, kept_authority, kept_secrets
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import first_passwords, new_secrets
+from tests.unit.plugin_utils.deploy.test_first_passwords import FULL, make_action
+
+FIRST_PASSWORDS = {"first_admin_password", "first_ops_password"}
+LOGIN, CA = {"user", "password"}, {"ca_certificate", "ca_key"}
+ADMIN, OPS = "EVENTSTORE_DEFAULT_ADMIN_PASSWORD", "EVENTSTORE_DEFAULT_OPS_PASSWORD"
+
+
+@pytest.fixture(autouse=True)
+def known(monkeypatch: pytest.MonkeyPatch) -> kept_secrets.Survey:
+    """Replace the hosts' files and the memory of the run."""
+    made = kept_secrets.Survey("cluster1", [])
+    monkeypatch.setattr(kept_secrets, "survey", lambda _action: made)
+    monkeypatch.setattr(kept_secrets, "remember", lambda _action, secrets: setattr(made, "text", secrets.format()))
+    monkeypatch.setattr(kept_authority, "find_own_folder", lambda *_given: None)
+    return made
+
+
+def generate(**given: t.Any) -> t.Any:
+    action = make_action(**{"password": "", **given})
+    new_secrets.generate(action, starts=True)
+    return action
+
+
+@pytest.mark.parametrize(
+    ("given", "parts"),
+    [
+        ({"version": "24.10.4"}, LOGIN | FIRST_PASSWORDS | CA),
+        ({"version": "22.10.5"}, LOGIN | CA),
+        ({"version": "24.10.4", "password": "typed"}, FIRST_PASSWORDS | CA),
+        ({"version": "24.10.4", "password": "changeit"}, CA),
+        ({"version": "24.10.4", "variables": {"eventstore_certificates": "missing"}}, LOGIN | FIRST_PASSWORDS),
+        ({"version": "24.10.4", "environment": {ADMIN: "typed"}}, FIRST_PASSWORDS | CA),
+        ({"version": "24.10.4", "data": FULL}, set()),
+        ({"version": "24.10.4", "data": (False,)}, set()),
+        ({"version": "24.10.4", "playbook": "take_over"}, set()),
+    ],
+)
+def test_only_what_a_new_cluster_lacks_is_generated(known: t.Any, given: t.Any, parts: set[str]) -> None:
+    generate(**given)
+    assert {name for name, value in vars(known.secrets).items() if value} == parts
+    assert "typed" not in known.text
+
+
+def test_the_secrets_of_an_interrupted_run_stay(known: t.Any) -> None:
+    generate()
+    before = known.text
+    generate()
+    assert known.text == before
+
+
+@pytest.mark.parametrize(
+    ("given", "names"),
+    [({}, {ADMIN, OPS}), ({"environment": {ADMIN: "typed"}}, {OPS}), ({"tls": "insecure"}, set())],
+)
+def test_a_node_gets_the_first_passwords_only_if_it_starts_with_them(given: t.Any, names: set[str]) -> None:
+    action = generate(version="24.10.4", **given)
+    assert admin_login.build_environment(action, "24.10.4").keys() == names
+    assert admin_login.build_environment(action, "22.10.5") == {}
+
+
+def test_the_password_of_the_environment_is_the_operators() -> None:
+    request = first_passwords.read_request(generate(version="24.10.4", environment={ADMIN: "typed"}))
+    assert request
+    assert (request.login.password, request.keeps_first_password) == ("typed", True)
+
+
+def test_no_password_is_generated_in_place_of_an_undefined_one(known: t.Any) -> None:
+    with pytest.raises(TaskFailure, match="'vault_ops' is undefined"):
+        generate(password="{{ vault_ops }}")  # noqa: S106
+    assert not known.text
+
+
+def test_a_limit_to_one_new_host_is_not_told_to_create_a_ca() -> None:
+    with pytest.raises(TaskFailure, match="without `--limit`"):
+        generate(data=(False,), variables={"ansible_limit": "es1"})
+
+
+def test_a_new_cluster_on_windows_needs_a_password() -> None:
+    action = make_action(password="")
+    for machine in action.plan["hosts"].values():
+        machine["platform"] = "windows"
+    with pytest.raises(TaskFailure, match="on Windows needs a password"):
+        new_secrets.generate(action, starts=True)
+
+
+@pytest.mark.parametrize("name", ["repository", "send", "fetch"])
+def test_up_to_5_backups_leave_the_hosts_only_with_a_password_in_the_inventory(
+    known: t.Any, name: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(new_secrets, "describe", lambda _action: ["To see the login"])
+    action = make_action(password="", variables={f"eventstore_backup_{name}": "/mnt"})
+    action.plan["version"] = "5.0.11"
+    with pytest.raises(TaskFailure, match="backups leave the hosts"):
+        new_secrets.generate(action, starts=True)
+    new_secrets.require_password_for_backups(action)  # a cluster without a generated password
+    known.text = Secrets("admin", "generated").format()
+    with pytest.raises(TaskFailure, match="backups leave the hosts"):
+        new_secrets.require_password_for_backups(action)
+    action.variables["eventstore_admin_password"] = "typed"  # noqa: S105
+    new_secrets.require_password_for_backups(action)
+
+
+@pytest.mark.parametrize(("config", "is_moved"), [("/former/database.yaml", True), ("/former/other.conf", False)])
+def test_the_secrets_follow_the_configuration_to_another_directory(
+    known: t.Any, config: str, is_moved: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    kept = Secrets("admin", "generated")
+
+    def ask(_action: object, hosts: list[str], paths: dict[str, str]) -> dict[str, kept_secrets.Answer]:
+        assert (hosts, paths) == (["es1"], {"es1": "/former/cluster.secrets"})
+        return {"es1": kept_secrets.Answer(kept_secrets.FOUND, kept.format())}
+
+    monkeypatch.setattr(kept_secrets, "_ask_hosts", ask)
+    action = make_action(FULL, password="")
+    action.preflight_results["es1"]["deployed"] = {"nodes": [{"is_ours": True, "config": config}]}
+    new_secrets.generate(action, starts=True)
+    assert known.secrets == (kept if is_moved else Secrets())
