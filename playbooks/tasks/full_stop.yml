@@ -10,6 +10,7 @@
 
 - name: Record that the full stop began from a healthy cluster
   eventstore.cluster.es_step: {run: full_stop.mark}
+  any_errors_fatal: true # a host that has failed would keep running, and the others would stay down
 
 - name: Stop the services of the previous version on all hosts except the leader's
   eventstore.cluster.es_step: {run: full_stop.stop, leader: false}

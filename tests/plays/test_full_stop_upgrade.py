@@ -91,6 +91,20 @@ def test_a_full_stop_begins_from_a_healthy_cluster_only(site: Site) -> None:
     wait_for(lambda: has_full_cluster(NET))
 
 
+def test_no_node_stops_if_one_host_cannot_record_the_full_stop(site: Site) -> None:
+    """That host would keep running the previous version, and the others would stay down."""
+    mark = f"config/database.yaml.{NEW}.full-stop"
+    (site.lab / "node2" / mark).mkdir()
+    before = site.processes("eventstored")
+    try:
+        assert ".full-stop" in site.refused(UPGRADE, *NAMED)
+        assert site.processes("eventstored") == before
+    finally:
+        (site.lab / "node2" / mark).rmdir()
+        for path in site.lab.glob(f"*/{mark}"):
+            path.unlink()
+
+
 def test_a_full_stop_goes_on_where_it_was_interrupted_and_loses_nothing(site: Site) -> None:
     """Killed when all is stopped; then the first machine refuses, then another one; then it comes to its end."""
     for host in ("node1", "node3"):
