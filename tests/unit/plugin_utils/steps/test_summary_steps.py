@@ -292,11 +292,19 @@ def test_the_severity_of_a_problem_on_a_host_decides_the_status(ended, found, is
 
 @pytest.mark.parametrize(("code", "is_asked"), [("job", True), ("options-unknown", False)])
 def test_options_are_compared_if_any_node_answers_and_none_has_refused_the_password(monkeypatch, code, is_asked):
-    action, members = MagicMock(), [{"name": name, "answers": name == "b"} for name in "abc"]
+    action, members = MagicMock(plan={"problems": []}), [{"name": name, "answers": name == "b"} for name in "abc"]
     gossip = {"members": members, "problems": [{"code": each} for each in ("no-answer", code, "no-answer")]}
     monkeypatch.setattr(drift, "compare", compare := MagicMock())
     status._find_drift(action, gossip)
     assert [call.args[1] for call in compare.call_args_list] == [["a", "c"]] * is_asked
+
+
+def test_options_are_not_compared_with_a_plan_that_has_problems(monkeypatch):
+    """An even ClusterSize, as after a dead host has left the inventory, must not keep status from showing the nodes."""
+    action = MagicMock(plan={"problems": [{"code": "even-cluster"}]})
+    monkeypatch.setattr(drift, "compare", compare := MagicMock())
+    assert status._find_drift(action, {"members": [{"name": "a", "answers": True}], "problems": []}) == []
+    compare.assert_not_called()
 
 
 @pytest.mark.parametrize(
