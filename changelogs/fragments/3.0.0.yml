@@ -143,9 +143,11 @@ bugfixes:
   - es_gossip_facts - a DNS name that only the hosts can resolve gave a cluster without quorum. Up to server 5.x, ``address`` could be the internal address.
   - site - with managers, it could start a new voter beside a running one that the inventory lacks.
   - site - the first run failed if the leader kept the default password, as some server versions do. It now restarts that node.
+  - site - on Windows, the repeat of an interrupted first run succeeded without setting the passwords.
   - rolling_restart - a hung manager is now restarted together with its nodes.
   - rolling_restart, rolling_upgrade - after a failure, the summary could say "NOT restarted" or "NOT upgraded" of a node that was.
   - full_stop_upgrade - if one host failed just before the stop, as with a full disk, the others stopped and stayed down.
+  - status - with a password, it showed only an error about ``ClusterSize`` after a dead host had been removed from the inventory.
   - move_leader - could succeed while gossip still listed a former leader whose disk hung.
   - The role ``quorum`` failed in the first batch of a new cluster that was deployed with ``serial``.
   - With ``BatchMode`` and Debian's ssh, a host without power is noticed after 70 seconds, and not after 20 minutes.

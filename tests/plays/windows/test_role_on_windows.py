@@ -40,3 +40,19 @@ def test_the_role_deploys_the_cluster_of_the_vendors_page(tmp_path: Path) -> Non
         site.variables |= options
         site.works("site")
         assert [machine.file(f"{CONFIG}.variables") for machine in machines] == [None] * 3
+
+
+@pytest.mark.slow  # test_first_deployment.py does this on Linux
+def test_a_site_that_ended_after_the_election_is_finished_by_the_next(tmp_path: Path) -> None:
+    with site_in(tmp_path) as site:
+        site.plan("3.4.0")
+        site.variables |= {"eventstore_admin_password": "of-admin", "eventstore_users": [{"name": "has no password"}]}
+        # Without the check before the start, the run fails only when it creates that user.
+        assert site.play("site", "-e", '{"preflight_sets_up": []}')[0] == 2
+        site.variables["eventstore_users"] = [{"name": "ops", "password": "of-ops"}]
+        assert "passwords set: admin, ops" in site.works("site")
+        logins = ("admin:changeit", "ops:changeit", "admin:of-admin", "ops:of-ops")
+        url = f"http://{NET}.11:2113/users/$current"
+        assert [curl(url, "--user", login)[0] for login in logins] == [401, 401, 200, 200]
+        site.works("remove", "-e", "stop_cluster=cluster1")
+        assert not any(machine.file(f"{CONFIG}.first-passwords") for machine in site.machines.values())

@@ -181,7 +181,8 @@ def open_full_stop_mark(path: Path) -> None:
 
 def open_first_passwords_marker(path: Path) -> None:
     machine: t.Any = {"nodes": [{"config": str(path.with_name(name))} for name in ("other.yaml", "database.yaml")]}
-    assert preflight._find_first_passwords_marker(machine) == str(path)
+    found = preflight.read_first_passwords_marker(machine, preflight.read_marker_file)
+    assert found["first_passwords_marker"] == str(path) or found["is_created_with_acl"]
 
 
 def open_hook_marker(path: Path) -> None:

@@ -121,6 +121,11 @@ def test_only_a_cluster_that_was_created_to_have_an_acl_gets_it_later(
     assert after_start.finish_deployment(action, has_quorum=True).is_changed == names_acl
 
 
+def read_marker(directory: Path) -> t.Any:
+    machine: t.Any = {"nodes": [{"config": str(directory / "database.yaml")}]}
+    return preflight.read_first_passwords_marker(machine, preflight.read_marker_file)
+
+
 @pytest.mark.parametrize(
     ("acl", "names_acl"), [(None, True), ({"user_streams": {key: ["$all"] for key in RIGHTS}}, False)]
 )
@@ -128,8 +133,8 @@ def test_the_marker_says_whether_the_cluster_is_to_have_an_acl(acl: object, name
     action = make_action("3.4.0", acl=acl)
     action.host, action.login, action.variables["ansible_facts"] = "es1", AdminLogin("admin", "new"), {}
     marker = t.cast("t.Any", access.plan_marker(action))
-    (tmp_path / "marker").write_text(marker.text)
-    assert preflight._is_created_with_acl(str(tmp_path / "marker")) == names_acl
+    (tmp_path / "database.yaml.first-passwords").write_text(marker.text)
+    assert read_marker(tmp_path)["is_created_with_acl"] == names_acl
 
 
 @pytest.mark.parametrize(("names_acl", "is_refused", "count"), [(True, False, 1), (True, True, 0), (False, False, 0)])
@@ -152,7 +157,7 @@ def test_a_restore_that_loses_its_host_says_first_that_the_data_are_back(monkeyp
 @pytest.mark.parametrize(("release", "names_acl"), [("2.4.0", False), ("3.0.0", True)])
 def test_a_stored_marker_is_read(release: str, names_acl: bool) -> None:
     marker = Path(__file__).parents[2] / "promises/stored" / release / "first-deployment/database.yaml.first-passwords"
-    assert (marker.is_file(), preflight._is_created_with_acl(str(marker))) == (True, names_acl)
+    assert read_marker(marker.parent) == {"first_passwords_marker": str(marker), "is_created_with_acl": names_acl}
 
 
 def test_a_cluster_that_keeps_the_default_password_is_marked_only_for_its_acl() -> None:
@@ -162,9 +167,8 @@ def test_a_cluster_that_keeps_the_default_password_is_marked_only_for_its_acl() 
     marker = t.cast("t.Any", access.plan_marker(action))
     assert marker.text == stored.read_text()
 
-    machine: t.Any = {"nodes": [{"config": str(stored.with_suffix(""))}]}
     repeated = make_action("3.4.0", is_new=False)
-    repeated.preflight_results["es1"] |= preflight._read_first_passwords_marker(machine)
+    repeated.preflight_results["es1"] |= read_marker(stored.parent)
     assert first_passwords.is_created_with_acl(repeated)
     repeated.login = AdminLogin("admin", "typed later")  # applications may use the default password by then
     assert first_passwords.read_request(repeated) is None

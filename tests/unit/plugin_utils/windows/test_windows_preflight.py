@@ -83,6 +83,7 @@ def dns(answer: str) -> Step:
 
 
 TEMPORARY, MARK = "d:\\DATALOSS_WARNING_README.txt", f"{CONFIG['database.yaml']}.3.4.0.full-stop"
+MARKER = f"{CONFIG['database.yaml']}.first-passwords"
 TRUSTED = ("c:\\EventStore", "c:\\EventStore-Config")
 
 
@@ -114,6 +115,7 @@ FINE: dict[str, list[Step]] = {
     "data": [],
     "temporary": [kind(TEMPORARY, "ABSENT")],
     "mark": [kind(MARK, "ABSENT")],
+    "marker": [content(MARKER, None)],
 }
 RUNS = [state("RUNNING", service="es-cluster1"), registry("es-cluster1", ImagePath=f'"{MANAGER}" -x')]
 RUNS += [process(812, "es-cluster1")]
@@ -174,6 +176,8 @@ def test_a_machine_that_can_run_its_part_has_no_problem() -> None:
             "last_versions": {},
             "full_stop_mark": MARK,
             "full_stop_begun": False,
+            "first_passwords_marker": "",
+            "is_created_with_acl": False,
             "deployed": {"nodes": [], "managers": []},
         },
     }
