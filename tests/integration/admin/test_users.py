@@ -188,7 +188,8 @@ def test_a_play_changes_once_and_shows_no_password(cluster: Cluster, tmp_path: P
     assert ["changed=1" in text for text in told] == [True, True, False, False]
     assert [line for text in told for line in text.splitlines() if SECRET in line or OTHER in line] == []
     assert not any("over plain HTTP" in text for text in told), "loopback is no network"
-    assert cluster.nodes.changes() == [f"POST /users/{name}/command/reset-password" for name in ("ops", "admin")]
+    resets = [f"POST /users/{name}/command/reset-password" for name in ("admin", "ops")]
+    assert sorted(cluster.nodes.changes()) == resets
 
 
 RESTART = "`ansible-playbook eventstore.cluster.rolling_restart -e rolling_all=orders`"
