@@ -73,3 +73,41 @@ def test_a_name_of_the_inventory_admits_its_address(monkeypatch: pytest.MonkeyPa
     monkeypatch.setattr(names, "lookup", lookup)
     apply(["10.0.0.3", "10.0.0.4"], admit=["es4.example.org", "es5.example.org"])
     assert shut_out.read("es") == ["10.0.0.3"]
+
+
+@pytest.mark.usefixtures("loaded")
+@pytest.mark.parametrize(
+    ("load_state", "drop_ins", "needs_reload", "reloads"),
+    [
+        ("loaded", f"/a.conf /{shut_out.DROP_IN} /z.conf", "no", False),
+        ("loaded", f"/{shut_out.DROP_IN}", "yes", True),
+        ("not-found", "", "no", False),
+    ],
+)
+def test_systemd_is_reloaded_only_if_it_lacks_the_addresses(
+    monkeypatch: pytest.MonkeyPatch, load_state: str, drop_ins: str, needs_reload: str, reloads: bool
+) -> None:
+    apply(["10.0.0.3"])
+    state = {"LoadState": load_state, "DropInPaths": drop_ins, "NeedDaemonReload": needs_reload}
+    monkeypatch.setattr(systemd, "show", lambda *_given: state)
+    assert apply(["10.0.0.3"]) == reloads
+
+
+@pytest.mark.usefixtures("loaded")
+def test_a_cluster_without_replaced_hosts_is_unchanged() -> None:
+    assert not apply(admit=["10.0.0.3"])
+
+
+@pytest.mark.usefixtures("loaded")
+def test_a_failed_reload_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(shut_out.programs, "run", lambda _argv: (1, "", "Access denied"))
+    with pytest.raises(ServiceError, match="code 1: Access denied"):
+        apply(["10.0.0.3"])
+
+
+@pytest.mark.usefixtures("loaded")
+def test_only_the_denied_addresses_are_read(tmp_path: Path) -> None:
+    apply(["10.0.0.3"])
+    with (tmp_path / "es.service.d" / shut_out.DROP_IN).open("a") as file:
+        file.write("IPAddressAllow=10.0.0.7\n")
+    assert shut_out.read("es") == ["10.0.0.3"]

@@ -122,3 +122,34 @@ def test_a_stop_waits_to_see_whether_a_node_that_has_exited_returns(
     else:
         permitted.decide()
     assert len(script) == 1
+
+
+def check_several(views: list[view.View], *going: int) -> str:
+    """Stop a service that has several nodes."""
+    nodes = tuple(stop(number).nodes[0] for number in going)
+    problem = surplus.check_stop(view.ClusterView(views, 3), Stop("es", nodes, 3), (), ())
+    return problem.text if problem else ""
+
+
+@pytest.mark.parametrize("place", [0, 1, 2])
+@pytest.mark.parametrize("other", ["ReadOnlyReplica", "Clone"])
+def test_one_voter_with_a_place_among_the_nodes_of_a_service_is_enough(place: int, other: str) -> None:
+    states = [other, other, "Leader", "Follower", "Clone"]
+    states.insert(place, "Follower")
+    refusal = check_several(ask(*states, asked=6), 1, 2, 3)
+    assert "10.0.0.6" in refusal
+    assert "10.0.0.5" not in refusal
+
+
+def test_nodes_that_all_have_a_place_wait_for_none() -> None:
+    assert check(ask(*THREE, "Follower", asked=4)) == ""
+
+
+def test_a_node_that_catches_up_in_its_own_place_is_no_surplus() -> None:
+    assert check(ask("Leader", "Follower", "CatchingUp")) == ""
+    assert check(ask("Leader", "Follower", "CatchingUp", "Follower dead", asked=4)) == ""
+
+
+def test_a_silent_node_that_gossip_does_not_list_blocks_nothing() -> None:
+    silent = view.read(view.Target(Endpoint("10.0.0.9", 2113), kind=view.DATABASE), REFUSED, REFUSED)
+    assert check([*ask(*THREE), silent], gone=["10.0.0.8"]) == ""
