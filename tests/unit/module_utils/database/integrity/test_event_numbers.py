@@ -169,3 +169,12 @@ def test_memory_does_not_grow_with_the_streams(tmp_path: Path, monkeypatch: pyte
         ranges.close()
     assert reported == [(20_000, 0, 3)]
     assert peak < 400_000  # a dictionary of all takes ten times as much
+
+
+def test_all_that_is_read_counts_for_the_rate_limit(log: logs.Writer, monkeypatch: pytest.MonkeyPatch) -> None:
+    fill(log, b"stream", 10)
+    last = log.write(b"orders")
+    lengths: list[int] = []
+    monkeypatch.setattr(background.Reader, "limit_rate", lambda _reader, length: lengths.append(length))
+    check(log)
+    assert sum(lengths) > last

@@ -553,3 +553,13 @@ def test_the_question_tells_of_the_other_nodes_of_a_manager(sibling: Node, has_d
     with pytest.raises(Unanswered) as asked:
         Admission(files, None, survey=Survey(None, "c"), **options).decide(START)
     assert asked.value.question.has_data is has_data
+
+
+def test_what_preflight_has_seen_replaces_the_look_at_the_other_hosts(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(query, "ask", lambda *_asked: ALL_DOWN)
+    files = MagicMock(keeps_down=False, look=lambda _occasion: [NEW])
+    peers = ClusterClient({"name": "c", "endpoints": ENDPOINTS, "data": {"n1": True, "n2": False}})
+    options = {"service": "es", "version": "4.1.4", "is_manager": False, "start_empty": False, "check_mode": False}
+    with pytest.raises(ServiceError) as refusal:
+        Admission(files, peers, survey=Survey({}, "c"), **options).decide(START)
+    assert refusal.value.codes == ("start-empty",)

@@ -398,3 +398,9 @@ def test_a_switchover_fails_while_the_gossip_lists_two_leaders(clock: SimpleName
 
 def test_the_switchover_before_a_stop_makes_no_further_election(clock: SimpleNamespace) -> None:
     assert HungLeader(clock, 2, 2).hand_over().resigned == 1
+
+
+@pytest.mark.usefixtures("clock")
+def test_a_moment_without_a_leader_is_no_end_of_the_wait_for_the_gossip() -> None:
+    elected, spread = (see("Follower", "Leader", "Follower") for _look in range(2))
+    assert handover._await_gossip(elected, replay(see("Unknown", "Unknown", "Unknown"), spread)) is spread
