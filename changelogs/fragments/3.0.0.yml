@@ -152,3 +152,4 @@ bugfixes:
   - The role ``quorum`` failed in the first batch of a new cluster that was deployed with ``serial``.
   - With ``BatchMode`` and Debian's ssh, a host without power is noticed after 70 seconds, and not after 20 minutes.
   - A value of ``omit`` counts as not set, and JSON text works for each variable that is a list or a dictionary.
+  - es_service - a voter could be refused as one too many if a read-only replica started at the same moment.

@@ -49,11 +49,18 @@ def expand_cluster_option(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
 def ask(targets: t.Sequence[view.Target], timeout_s: float, sweeper: sweep.Sweeper | None = None) -> list[view.View]:
     """Make one sweep: get /gossip from all targets, and /info from all that are not known to be managers."""
     informed = [target for target in targets if target.kind != view.MANAGER]
-    requests = [sweep.Request(target.address, "/gossip", target.server_name) for target in targets]
-    requests += [sweep.Request(target.address, "/info", target.server_name) for target in informed]
-    results = (sweeper or sweep.Sweeper()).sweep(requests, timeout_s=timeout_s)
-    infos = dict(zip(informed, results[len(targets) :]))
-    return [view.read(target, result, infos.get(target)) for target, result in zip(targets, results)]
+    sweeper = sweeper or sweep.Sweeper()
+    requests = [*_list_requests(targets, "/gossip"), *_list_requests(informed, "/info")]
+    results = sweeper.sweep(requests, timeout_s=timeout_s)
+    gossips, infos = dict(zip(targets, results)), dict(zip(informed, results[len(targets) :]))
+    # A node can open its port between its two requests. Only its gossip tells whether it votes.
+    if opened := [target for target in informed if gossips[target].error == sweep.REFUSED and infos[target].status]:
+        gossips.update(zip(opened, sweeper.sweep(_list_requests(opened, "/gossip"), timeout_s=timeout_s)))
+    return [view.read(target, gossips[target], infos.get(target)) for target in targets]
+
+
+def _list_requests(targets: t.Sequence[view.Target], path: str) -> list[sweep.Request]:
+    return [sweep.Request(target.address, path, target.server_name) for target in targets]
 
 
 def read_endpoints(entries: t.Sequence[t.Any], *, names: bool = False) -> list[view.Target]:

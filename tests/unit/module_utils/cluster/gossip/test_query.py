@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+from unittest.mock import MagicMock
+
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
+from tests.doubles.gossip import picture
+from tests.doubles.gossip.answers import REFUSED, info, ok
 
 
 def test_endpoints_in_both_forms():
@@ -70,3 +74,16 @@ def test_a_server_name_that_can_be_none_is_refused(name):
 def test_each_of_several_server_names_is_checked():
     with pytest.raises(GossipError, match="expected a name or an address"):
         query._read_server_name("a.test,no name,10.0.0.1", "endpoints")
+
+
+def test_a_node_that_opens_its_port_between_the_two_requests_is_asked_again() -> None:
+    """Without its own gossip entry, a replica that has just started would count as one voter too many."""
+    replica, stopped = query.read_endpoints(["10.0.0.4:2113", "10.0.0.3:2113"])
+    sweeper = MagicMock()
+    sweeper.sweep.side_effect = [
+        [REFUSED, REFUSED, REFUSED, info("ReadOnlyLeaderless", "24.10.4")],
+        [ok(picture.modern_body("10.0.0.4", {"10.0.0.4": "ReadOnlyLeaderless"}))],
+    ]
+    cluster = view.ClusterView(query.ask([stopped, replica], 2, sweeper), 3)
+    assert [node.own and node.own.is_voting for node in cluster.nodes] == [None, False]
+    assert [request.endpoint for request in sweeper.sweep.call_args.args[0]] == [replica.address]
