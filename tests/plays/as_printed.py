@@ -46,6 +46,7 @@ UNDO = Chapter(
 ).text
 STAGING_CERTIFICATES = "certificates/staging"
 UPGRADE = "26.1.2"
+AD_HOC_WARNINGS = ("discovered Python interpreter",)  # of the command ansible, which runs no code of the collection
 VAULT_FILE = {"ANSIBLE_VAULT_PASSWORD_FILE": "vault-password"}  # in place of -J, as the chapter on deploying advises
 
 
@@ -120,10 +121,10 @@ def install_collection(reader: Reader, chapter: Chapter) -> None:
 
 def connect(reader: Reader, chapter: Chapter, output: str) -> None:
     """Get the CA and the generated login, give an application its user, and choose the passwords of admin and ops."""
-    reader.enter(chapter.take("-m fetch"))
+    reader.enter(chapter.take("-m fetch"), warns=AD_HOC_WARNINGS)
     run("install", "-D", HOME / "ca.crt", HOME / "certificates/ca/ca.crt")  # where the test's client looks
     reader.company.hand_over()
-    (login,) = re.findall(r"admin:[0-9a-f]{32}", reader.enter(chapter.take("head -n 1")))
+    (login,) = re.findall(r"admin:[0-9a-f]{32}", reader.enter(chapter.take("head -n 1"), warns=AD_HOC_WARNINGS))
     assert login.partition(":")[2] not in output
     assert request(NODES[0], "/users/$current", login=login)[0] == 200
 

@@ -26,7 +26,7 @@ PUBLIC = {"eventstore_database_options": {"AdvertiseHostToClientAs": "es.test", 
 @pytest.mark.parametrize(
     ("version", "count", "variables", "said"),
     [
-        ("26.0.4", 3, {}, f"esdb://{SEEDS}?tls=true (they must trust the CA in certificates/ca)"),
+        ("26.0.4", 3, {}, f"esdb://{SEEDS}?tls=true (they must trust the cluster's CA)"),
         ("21.10.11", 3, {"eventstore_tls": "insecure"}, f"esdb://{SEEDS}?tls=false"),
         ("26.0.4", 1, {"eventstore_tls": "insecure", **PUBLIC}, "esdb://es.test:443?tls=false"),
         ("3.4.0", 1, {"eventstore_cluster_mode": "nodes"}, "ConnectTo=tcp://10.0.0.1:1113;UseSslConnection=false"),
