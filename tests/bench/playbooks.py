@@ -225,35 +225,33 @@ class Cluster:
         machine("freeze", *self.hosts)
 
     def _is_settled(self) -> bool:
-        if not (roles := self._read_roles()):
+        addresses = list(self.hosts.values())
+        if not (roles := self._read_roles(addresses[0])):
             return False
         time.sleep(SETTLE_S)
-        return self._read_roles() == roles
+        return all(self._read_roles(address) == roles for address in addresses)
 
-    def _read_roles(self) -> dict[str, str]:
-        """Return the role of each node; empty unless all are in sync."""
+    def _read_roles(self, address: str) -> dict[str, str]:
+        """Return the role of each node in the gossip at ``address``; empty unless all are in sync."""
         unverified = ssl._create_unverified_context()  # noqa: S323 -- a generated CA is only on the hosts
         opener = urllib.request.build_opener(
             urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=unverified)
         )
         try:
-            with opener.open(f"{self._url}/gossip", timeout=5) as answer:
+            with opener.open(f"https://{address}:2113/gossip", timeout=5) as answer:
                 members = json.load(answer)["members"]
         except OSError:
             return {}
         alive = {member["instanceId"]: member["state"] for member in members if member["isAlive"]}
         return alive if sorted(alive.values()) == ["Follower"] * (len(self.hosts) - 1) + ["Leader"] else {}
 
-    @property
-    def _url(self) -> str:
-        return f"https://{next(iter(self.hosts.values()))}:2113"
-
     def append_event(self) -> None:
         events = json.dumps([{"eventId": str(uuid.uuid4()), "eventType": "order", "data": {}}])
         curl = ["curl", "--fail", "--noproxy", "*", "--location-trusted", "--retry", "20", "--retry-all-errors"]
         curl += ["--cacert", f"{self.folder}/certificates/ca/ca.crt", "--retry-delay", "1", "--data", events]
         curl += ["--user", f"admin:{ADMIN['eventstore_admin_password']}"]
-        run(*curl, "--header", "Content-Type: application/vnd.eventstore.events+json", f"{self._url}/streams/orders")
+        stream = f"https://{next(iter(self.hosts.values()))}:2113/streams/orders"
+        run(*curl, "--header", "Content-Type: application/vnd.eventstore.events+json", stream)
 
     def offer_update(self) -> None:
         for host in self.hosts:
