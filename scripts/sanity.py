@@ -39,7 +39,8 @@ def main() -> int:
     for name in BOOTSTRAPS:
         shutil.copy(ROOT / "scripts/install/get_pip.py", home / ".ansible/test/cache" / name)
     python = f"{sys.version_info.major}.{sys.version_info.minor}"
-    command = ["ansible-test", "sanity", "--color", "no", "--python", python, *sys.argv[1:]]
+    program = str(Path(sys.executable).with_name("ansible-test"))
+    command = [program, "sanity", "--color", "no", "--python", python, *sys.argv[1:]]
     # pslint runs wherever pwsh is installed, and fails without two modules from the PowerShell Gallery.
     if "pslint" not in command:
         command += ["--skip-test", "pslint"]

@@ -58,7 +58,10 @@ NOT_RECOVERY = REPOSITORY.replace("tests/", "--ignore tests/") + KILLS.replace("
 NOT_QUICK = f"{TOOLS} {RECOVERY} {REPOSITORY} {ALERTS}".replace("tests/", "--ignore tests/")
 # With the vendor's server all plays are new, and each that is left out says why.
 OTHER_PLAYS = "-rs" if os.environ.get("ARCHIVE") else f"--deselect {ROLL} --ignore {LIFE_CYCLE}"
-OLDEST_CORE, NEWEST_CORE = "2.16", "2.22"
+# All other checks use the newest. With 2.19, ansible-core got new templates.
+OLDEST_CORE, MIDDLE_CORE = "2.16", "2.19"
+# The tools of its sanity tests all come from PyPI. Those of 2.22 need GitHub, so only test-matrix runs them.
+SANITY_CORE = "2.21"
 CI_SCENARIOS = ("systemd", "windows")  # release_tests.py runs all others
 
 CHECKS = {
@@ -78,12 +81,12 @@ CHECKS = {
     "repository": f"{PYTEST} {REPOSITORY} --durations 5",
     "alerts": f"{PYTEST} {ALERTS}",
     "tools": f"{PYTEST} {TOOLS}",
-    "sanity": "nice -n 5 python scripts/sanity.py",
+    "sanity": f"nice -n 5 .cache/cores/{SANITY_CORE}/bin/python scripts/sanity.py",
     "docs": "python scripts/clean_tree.py antsibull-docs lint-collection-docs --plugin-docs .",
     "ansible-lint": "ansible-lint -q",
     "galaxy": "python scripts/galaxy.py",
     "oldest-core": f".cache/cores/{OLDEST_CORE}/bin/{PYTEST} {INTERNALS} {LIFE_CYCLE}",
-    "newest-core": f".cache/cores/{NEWEST_CORE}/bin/{PYTEST} {INTERNALS} {LIFE_CYCLE}",
+    "middle-core": f".cache/cores/{MIDDLE_CORE}/bin/{PYTEST} {INTERNALS} {LIFE_CYCLE}",
     # Where machines cannot be made it says why and is skipped, or fails with LAB_HOSTS_REQUIRED, as tests with them do.
     "machines": "scripts/molecule --no-install --power-cuts systemd@debian-13",
     "windows": "scripts/molecule --no-install windows",
@@ -95,12 +98,12 @@ CHECKS = {
 # What a check installs first, with the network. The check itself runs in scripts/apart.
 PREPARATIONS = {
     "oldest-core": f"scripts/install/core_venv {OLDEST_CORE}",
-    "newest-core": f"scripts/install/core_venv {NEWEST_CORE}",
-    "sanity": f"{CHECKS['sanity']} --prime-venvs",
+    "middle-core": f"scripts/install/core_venv {MIDDLE_CORE}",
+    "sanity": f"sh -c 'scripts/install/core_venv {SANITY_CORE} && {CHECKS['sanity']} --prime-venvs'",
 }
 # These build their machines' file system with the network, and then isolate themselves in tests/doubles/hosts/box.
 IN_THE_BOX = ("machines", "windows", "systemd-verdicts", "everyday")
-CORES = ("oldest-core", "newest-core")
+CORES = ("oldest-core", "middle-core")
 # Stages, the cheapest first. The checks of one run two at once, so that one computes while the other waits for nodes.
 # A check that is alone in its stage shows its progress.
 # mypy uses the time in which the unit tests are collected or wait.

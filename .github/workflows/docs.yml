@@ -15,6 +15,7 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: actions/setup-python@v7 # reads .python-version
       - run: make docs
       - uses: actions/upload-pages-artifact@v4
         with:

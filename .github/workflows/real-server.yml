@@ -23,6 +23,7 @@ jobs:
           persist-credentials: false
       - name: Fetch the packages; apt checks their signatures
         run: sudo scripts/install/fetch_packages eventstoredb-ee=24.10 kurrentdb=${{ matrix.new }}
+      - uses: actions/setup-python@v7 # reads .python-version
       - id: venv
         run: scripts/venv dev
       - name: Compare the packages with what the collection expects
@@ -52,6 +53,7 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: actions/setup-python@v7 # reads .python-version
       - run: scripts/venv dev
       - run: sudo apt-get update -qq && sudo apt-get install -qq -y rclone
       - name: Fetch the package; apt checks its signature

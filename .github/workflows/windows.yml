@@ -39,7 +39,7 @@ jobs:
         with:
           distribution: Ubuntu-24.04
           wsl-version: 1
-          additional-packages: git python3-venv
+          additional-packages: git pipx
       # The checkout of Windows has CRLF. In WSL it is writable for all, so Ansible would ignore its ansible.cfg.
       - name: Copy the repository into WSL, and install Ansible
         shell: wsl-bash {0}
@@ -47,6 +47,7 @@ jobs:
           umask 022
           mkdir /opt/cluster
           git -c safe.directory='*' -c core.autocrlf=false archive HEAD | tar -x -C /opt/cluster
+          pipx run uv python install "$(cat /opt/cluster/.python-version)"
           /opt/cluster/scripts/venv dev
       - name: Deploy a cluster, and restart, upgrade, restore, take over and remove it
         shell: wsl-bash {0}

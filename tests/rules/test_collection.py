@@ -231,7 +231,7 @@ def test_each_file_of_integration_tests_has_networks_of_its_own() -> None:
 
 
 def test_modules_start_programs_in_one_place() -> None:
-    """From ansible-core 2.21 on sanity refuses these calls, and ``make test`` runs an older one."""
+    """From ansible-core 2.21 on sanity refuses these calls, but ``make test`` does not run it."""
     call = re.compile(r"\b(subprocess\.(Popen|run|call|check_call|check_output)|os\.(system|popen|posix_spawnp?))\(")
     found = [
         name_of(path)

@@ -17,9 +17,9 @@ from ..common.errors import EventStoreError
 from .payload import skip_last_collection
 
 try:
-    from ansible.module_utils.secrets import register_secrets  # type: ignore[import-not-found]
+    from ansible.module_utils.secrets import register_secrets
 except ImportError:  # ansible-core up to 2.21; later ones ignore no_log_values, and mask what is registered
-    register_secrets = None
+    register_secrets = None  # type: ignore[assignment]
 
 
 class DiscreetModule(AnsibleModule):
@@ -42,7 +42,7 @@ class DiscreetModule(AnsibleModule):
         """Mask these values in the log and in the result."""
         found = set(values)
         self.no_log_values.update(found)
-        if register_secrets:
+        if register_secrets is not None:
             register_secrets(found)
 
     def replace_arguments(self, arguments: dict[str, t.Any], spec: dict[str, t.Any], **rules: t.Any) -> None:

@@ -44,7 +44,7 @@ class PlannedHost(t.NamedTuple):
 
     def to_machine(self) -> InspectedMachine:
         """Return it in the form of a plan. Without ``peers``, no check looks at the other hosts."""
-        manager = self.manager and {**self.manager._asdict(), "environment": {}}
+        manager: dict[str, object] | None = {**self.manager._asdict(), "environment": {}} if self.manager else None
         return t.cast("InspectedMachine", {**self._asdict(), "manager": manager, "software": {"home": self.home}})
 
 

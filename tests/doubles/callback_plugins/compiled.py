@@ -27,8 +27,8 @@ from ansible.utils.collection_loader._collection_finder import _AnsibleCollectio
 
 ROOT = Path(__file__).resolve().parents[3]
 CACHE = ROOT / ".cache" / "compiled"
-# The pin for Python 3.11 to 3.13. Any other packs its modules and compiles its templates itself, as for a user.
-PINNED_CORE = "2.19."
+# That of requirements/run.txt. Any other packs its modules and compiles its templates itself, as for a user.
+PINNED_CORE = "2.22."
 
 
 def use_pycache() -> None:

@@ -295,7 +295,8 @@ def _plan_wrapper(variables: HostVariables) -> Wrapper | None:
 
 def _get_item(variables: HostVariables, name: str) -> t.Mapping[str, t.Any]:
     """Return the item of eventstore_nodes with this name."""
-    return next(item for item in variables["nodes"] if item["name"] == name)
+    items: t.Sequence[t.Mapping[str, t.Any]] = variables["nodes"]
+    return next(item for item in items if item["name"] == name)
 
 
 def _plan_node(

@@ -104,7 +104,7 @@ class Router:
                 why = self._explain_no_relay([message.endpoint])
                 raise GossipError(self._add_way_out(why), where=message.url)
             return client.send_from_here(message)
-        fields = {**message._asdict(), "body": relay.encode(message.body), "tls": None}
+        fields: dict[str, t.Any] = {**message._asdict(), "body": relay.encode(message.body), "tls": None}
         try:
             done = machine.ask("send", authorities=tls.get_trusted_cas(message.tls), **fields)
         except Down as error:
