@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -15,6 +16,9 @@ import pytest
 import yaml
 
 from tests.support.lab_site import ANSIBLE_COMPLAINS, BIN, ROOT, curl
+
+# molecule has Ansible list the settings of all its callbacks, of which two are deprecated.
+UNUSED_CALLBACKS = re.compile(r"\[DEPRECATION WARNING\]: (oneline|tree) has been deprecated")
 
 
 @pytest.mark.skipif(not (BIN / "molecule").exists(), reason="needs molecule, which scripts/venv dev installs")
@@ -52,7 +56,7 @@ def test_the_scenario_passes_with_the_installed_tarball(tmp_path: Path) -> None:
         said = run(role, "molecule", "test")
         assert "test has quorum, 1 of 1" in said
         assert "Check that the node has the role's option" in said
-        assert not ANSIBLE_COMPLAINS.search(said)
+        assert not ANSIBLE_COMPLAINS.search(UNUSED_CALLBACKS.sub("", said))
         assert curl("http://127.0.0.21:2113/info")[0] == 0
     finally:
         for process in psutil.process_iter(["cmdline"]):
