@@ -82,6 +82,7 @@ class MutationRun:
     def open_coverage(self) -> coverage.Coverage:
         data_file = str(self.state.directory / "coverage")
         measured = coverage.Coverage(data_file, branch=True, include=self.state.files, config_file=False)
+        measured.set_option("run:core", "ctrace")  # the default reports a line only for the first test that runs it
         measured.load()
         return measured
 
