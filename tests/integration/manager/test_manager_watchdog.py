@@ -471,7 +471,7 @@ def test_a_node_that_answers_no_more_is_ended_if_the_operator_wants_that(machine
 
 
 def test_without_pidfd_a_killed_node_is_started_again_too(machine, monkeypatch):
-    def missing(_pid):
+    def missing(*_arguments):
         raise OSError(38, "Function not implemented")
 
     monkeypatch.setattr(os, "pidfd_open", missing, raising=False)
