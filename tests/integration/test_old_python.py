@@ -10,14 +10,16 @@ from pathlib import Path
 
 import pytest
 
+from scripts.test import MIDDLE_CORE
 from tests.integration.admin.test_users import playbook
+from tests.support.lab_site import BIN, ROOT
 
 
-def play_site(folder: Path, python: str) -> str:
+def play_site(folder: Path, python: str, programs: Path = BIN) -> str:
     variables = {"eventstore_version": "24.10.4", "eventstore_tls": "insecure", "eventstore_discovery": "seeds"}
     machine = {"ansible_connection": "local", "ansible_python_interpreter": python}
     group = {"hosts": {"127.0.0.11": machine}, "vars": variables}
-    return playbook(folder, "playbooks/site.yml", "--check", fails=True, eventstore=group)
+    return playbook(folder, "playbooks/site.yml", "--check", fails=True, programs=programs, eventstore=group)
 
 
 def test_a_python_without_pyyaml_is_named(tmp_path: Path) -> None:
@@ -27,14 +29,12 @@ def test_a_python_without_pyyaml_is_named(tmp_path: Path) -> None:
 
 @pytest.mark.slow  # test_preflight_steps.py
 def test_a_real_python_3_8_is_named(tmp_path: Path) -> None:
-    from ansible.release import __version__
-
-    if tuple(map(int, __version__.split(".")[:2])) >= (2, 20):
-        pytest.skip("this ansible-core refuses Python 3.8 itself")
+    """From 2.20 on, ansible-core refuses Python 3.8 itself."""
+    subprocess.run([ROOT / "scripts/install/core_venv", MIDDLE_CORE], check=True)
     python = shutil.which("python3.8")
     if not python or subprocess.call([python, "-c", ""]):  # a shim of pyenv can lead nowhere
         python = installed_python(tmp_path / "python")
-    assert "python-old" in play_site(tmp_path, python)
+    assert "python-old" in play_site(tmp_path, python, ROOT / ".cache/cores" / MIDDLE_CORE / "bin")
 
 
 def installed_python(prefix: Path) -> str:

@@ -164,11 +164,13 @@ def test_the_default_password_is_tried_once(cluster: Cluster, run_module, unchan
     assert all(f"of {unchanged} is" in problem["text"] for problem in facts["problems"])
 
 
-def playbook(tmp_path: Path, book: str, *arguments: str, fails: bool = False, **inventory: object) -> str:
+def playbook(
+    tmp_path: Path, book: str, *arguments: str, fails: bool = False, programs: Path = BIN, **inventory: object
+) -> str:
     """The whole output of ansible-playbook, whose end is as expected."""
     (tmp_path / "hosts.yml").write_text(json.dumps(inventory or {"all": {"hosts": {"localhost": {}}}}))
     environment = {**os.environ, "ANSIBLE_LOCAL_TEMP": str(tmp_path / "tmp"), "ANSIBLE_NOCOLOR": "1"}
-    command = [str(BIN / "ansible-playbook"), "-i", str(tmp_path / "hosts.yml"), "-vvv", "--diff", book, *arguments]
+    command = [f"{programs}/ansible-playbook", "-i", str(tmp_path / "hosts.yml"), "-vvv", "--diff", book, *arguments]
     done = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, timeout=240, check=False)
     assert (done.returncode != 0) == fails, done.stdout + done.stderr
     return done.stdout + done.stderr
