@@ -19,10 +19,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results
 from es_manager import jobs
+from tests.doubles.s3_server import WEED, needs_seaweedfs
 
-pytestmark = pytest.mark.skipif(
-    not (shutil.which("rclone") and shutil.which("weed")), reason="needs rclone and weed (SeaweedFS), as of conda-forge"
-)
+pytestmark = [needs_seaweedfs, pytest.mark.skipif(not shutil.which("rclone"), reason="needs rclone")]
 IP = "127.0.140.1"
 S3 = 8333
 MIB = 2**20
@@ -49,14 +48,15 @@ def bucket(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[None]:
         patch.delenv("AWS_CA_BUNDLE", raising=False)  # with it, rclone 1.60 cannot reach S3
         for name, value in settings.items():
             patch.setenv(f"RCLONE_CONFIG_S3_{name}", value)
-        command = ["weed", "server", f"-dir={folder}/data", f"-ip={IP}", f"-ip.bind={IP}", "-s3", f"-s3.port={S3}"]
+        command = [str(WEED), "server", f"-dir={folder}/data", f"-ip={IP}", f"-ip.bind={IP}", "-s3", f"-s3.port={S3}"]
         options = [f"-s3.config={folder}/s3.json", "-volume.max=20", "-master.volumeSizeLimitMB=64"]
+        options.append("-master.telemetry=false")
         with subprocess.Popen([*command, *options], cwd=folder, stdout=log, stderr=log) as server:
             try:
                 until("there is a bucket", lambda: rclone("mkdir", "s3:backups", "--retries=1").returncode == 0)
                 yield
             finally:
-                server.terminate()
+                server.kill()
 
 
 def until(what: str, ready: t.Callable[[], bool]) -> None:
@@ -133,7 +133,7 @@ def test_a_wrong_key_is_refused_and_said(machine: Machine) -> None:
     machine.back_up("20261220T020000Z", {"chunk-000000.000000": b"x"})
     code, text = machine.send(f"export RCLONE_CONFIG_S3_SECRET_ACCESS_KEY=wrong; {COMMAND} --retries=1")
     assert code == 1
-    assert "Forbidden" in text
+    assert "403" in text.partition("exited with 1: ")[2]
     assert not (machine.data / "last-sent").exists()
 
 
@@ -146,7 +146,8 @@ def test_after_a_cut_of_the_network_the_next_try_ends_the_work(machine: Machine)
         endpoint = f"export RCLONE_CONFIG_S3_ENDPOINT=http://{IP}:{listener.getsockname()[1]}"
         code, text = machine.send(f"{endpoint}; {COMMAND} --retries=1 --low-level-retries=1 --timeout=2s")
     assert code == 1
-    assert "Failed to copy" in text
+    assert f"{name}: eventstore_backup_send exited with 1: " in text
+    assert f"http://{IP}:" in text, "the cause"
     assert "chunk" not in rclone("lsf", f"s3:backups/orders/{name}").stdout
     assert machine.send()[0] == 0
     sizes = json.loads(rclone("lsjson", f"s3:backups/orders/{name}").stdout)
@@ -161,7 +162,7 @@ def test_a_full_bucket_is_said_and_the_backup_stays_here(machine: Machine) -> No
 
     def is_full() -> bool:
         enforce = "s3.bucket.quota -name=backups -op=set -sizeMB=1\ns3.bucket.quota.enforce -apply\n"
-        command = ["weed", "shell", f"-master={IP}:9333"]
+        command = [str(WEED), "shell", f"-master={IP}:9333"]
         return "read only" in subprocess.run(command, input=enforce, capture_output=True, text=True, check=False).stdout
 
     until("the bucket is full", is_full)

@@ -114,6 +114,10 @@ def test_a_command_finds_the_programs_that_sudo_drops_from_the_path(monkeypatch:
     assert (path[0], "/usr/local/bin" in path) == ("/opt/own", True)
 
 
+def test_the_last_line_of_a_command_is_quoted_without_its_indentation() -> None:
+    assert commands.run(r"printf 'Failed\n\tstatus code: 403\n'", {}).last_line == "status code: 403"
+
+
 def test_the_copy_of_another_database_is_not_the_last_one(machine: Machine) -> None:
     machine.database.chunk(0).chmod(0o600)
     machine.database.begin_epoch("empty cluster")
