@@ -81,7 +81,6 @@ def test_a_misspelt_option_is_refused_once_before_any_login(play: Play) -> None:
     assert text(done).count("has no option scavange_stop") == 1
 
 
-@pytest.mark.slow
 def test_a_wrapper_with_a_vault_gets_the_refusal_once(play: Play, tmp_path: pathlib.Path) -> None:
     (tmp_path / "key").write_text("a passphrase")
     (tmp_path / "v.yml").write_bytes(VaultLib().encrypt("scavange_stop: true", VaultSecret(b"a passphrase")))
@@ -94,9 +93,9 @@ def test_a_wrapper_with_a_vault_gets_the_refusal_once(play: Play, tmp_path: path
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("playbook", "readings"), [("status", 1), ("own.yml", 2 * (1 + 4))])
+@pytest.mark.parametrize(("playbook", "readings"), [("status", 1), ("own.yml", 2 * (1 + 2))])
 def test_status_plans_once_in_each_play(play: Play, tmp_path: pathlib.Path, playbook: str, readings: int) -> None:
-    """Under an operator's playbook, the search for ignored variables reads the value four more times in each play."""
+    """Under an operator's playbook, the search for ignored variables reads the value two more times in each play."""
     (tmp_path / "own.yml").write_text("- import_playbook: eventstore.cluster.status\n" * 2)
     group = cluster("64", "a1", "a2", "a3", ansible_ssh_executable="false", status_fail=False)
     group["hosts"]["a1"]["eventstore_int_ip"] = f"{{{{ lookup('pipe', 'echo 127.0.64.11 | tee -a {tmp_path}/read') }}}}"
