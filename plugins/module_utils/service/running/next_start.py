@@ -8,6 +8,7 @@ import contextlib
 import os
 import pwd
 import typing as t
+from dataclasses import replace
 
 from ...common import server_traits
 from ...common.errors import ConfigError, Playbook, Problem, Remedy
@@ -21,6 +22,7 @@ if t.TYPE_CHECKING:
     from .discovery import Answers
 
 CODE = "cannot-start"
+_FIRST_PASSWORDS = ("_DEFAULT_ADMIN_PASSWORD", "_DEFAULT_OPS_PASSWORD")
 _CREATE = Remedy("To create it again", Playbook("site"))
 
 
@@ -53,7 +55,7 @@ def check_config(
     pids = [pid for pid in process_tree.find_with_config([config]) if procfs.is_visible(pid)]
     if not pids or not _has_changed(config, pids[0]):
         return None
-    start = read_start() or server_start.read_process(pids[0])
+    start = read_start() or _guess_next_start(pids[0])
     try:
         text = server_start.read_config(config) or ""
         items = document.read(text, where=config, keyed=options.keyed).items
@@ -70,6 +72,13 @@ def report_config(error: ConfigError, config: str) -> Problem:
     rewrite = Remedy("To write the file again from the inventory", Playbook("site"))
     text = f"the server would not start again, because of {error.where or config}: {error.problem}"
     return Problem(CODE, text, error.hint, remedies=[rewrite], subject=config)
+
+
+def _guess_next_start(pid: int) -> server_start.Start:
+    """Return the start of a running server without its first passwords, which a task passes only where they fit."""
+    start = server_start.read_process(pid)
+    kept = {name: value for name, value in start.environment.items() if not name.endswith(_FIRST_PASSWORDS)}
+    return replace(start, environment=kept)
 
 
 def _has_changed(config: str, pid: int) -> bool:

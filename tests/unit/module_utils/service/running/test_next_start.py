@@ -96,6 +96,18 @@ def test_a_file_with_which_the_server_has_started_is_not_judged(host: Host) -> N
     assert next_start.check_config(option_set("database", "5.0.11"), str(host.config)) is None
 
 
+@pytest.mark.parametrize("has_unit", [True, False])
+def test_first_passwords_prevent_a_start_with_ldap_only_if_a_unit_still_has_them(
+    host: Host, monkeypatch: pytest.MonkeyPatch, has_unit: bool
+) -> None:
+    start = Start(["/none/node", "--config", str(host.config)], {"EVENTSTORE_DEFAULT_OPS_PASSWORD": "first"})
+    monkeypatch.setattr(next_start.server_start, "read_process", lambda _pid: start)
+    monkeypatch.setattr(restarts.unit_start, "read_unit", lambda *_, **__: start)
+    monkeypatch.setattr(systemd, "read_installed_command", lambda _name: start.command if has_unit else [])
+    host.config.write_text("AuthenticationType: ldaps\n")
+    assert ("is set while AuthenticationType is ldaps" in host.list_faults()) is has_unit
+
+
 def test_a_deleted_file(host: Host) -> None:
     host.config.unlink()
     assert "is missing" in host.list_faults()
