@@ -47,9 +47,8 @@ def write(site: Site) -> str:
 def test_status_and_the_exporter_say_what_a_loss_would_cost(site: Site) -> None:
     event = write(site)
     wait_for(lambda: event in stored(f"{NET}.14:2113"))
-    said = site.done("playbooks/status.yml", "-v")
+    said = site.done("playbooks/status.yml")
     assert "data loss on site failover (RPO): none (best replica: node4/database)" in said
-    assert said.count('"replicated_until": {"node4/database": ') + said.count("replicated_until: node4/database") >= 3
     wait_for(lambda: "\neventstore_cluster_standby_loss_seconds 0.0\n" in curl(f"http://{NET}.14:9400/metrics")[1], 60)
 
 

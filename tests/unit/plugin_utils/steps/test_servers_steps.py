@@ -64,3 +64,16 @@ def test_sudo_rs_is_named_if_the_host_answers_without_sudo(task, message: str, i
     found = servers._explain_failure(task, servers._Failure(message, is_silent=True, is_late=is_late))
     assert ("ansible_become_exe: sudo.ws" in found["problems"][0]["hint"]) is answers
     assert bool(found.get("is_silent")) is not answers
+
+
+def test_a_voter_is_asked_how_old_the_end_of_a_replicas_log_is() -> None:
+    given = {"eventstore_version": "24.10.4", "eventstore_tls": "insecure", "eventstore_discovery": "seeds"}
+    hosts = {f"es{n}": {**given, "eventstore_int_ip": f"127.0.71.{n}"} for n in (1, 2, 3, 4)}
+    hosts["es4"]["eventstore_role"] = "read_only"
+    task: t.Any = make_task({"preflight_plan": plan(hosts)})
+    end = {"epoch_id": "first", "writer_checkpoint": 7}
+    replica = {"name": "es4/database", "answers": True, "is_replica": True, **end}
+    task.run_step = mock.Mock(return_value={"ansible_facts": {"es_gossip": {"members": [replica]}}})
+    task.call = mock.Mock(return_value={"problems": [], "nodes": []})
+    servers.inspect_nodes(task)
+    assert task.call.call_args.args[2] == {"es4/database": end}
