@@ -122,6 +122,8 @@ breaking_changes:
     name, reload all hosts at once with the printed command.
   - The roles ``distribution``, ``certificates`` and ``services`` make the checks of ``preflight``, and all four refuse the strategy ``free``. Use the strategy
     ``linear``. To install another version beside a running one, set ``preflight_other_version``.
+  - In a clone, ``make lab`` and the tests need Python 3.15. If you lack it, run ``pipx run uv python install 3.15``. The collection itself needs no newer Python
+    than before.
 removed_features:
   - The modules, filters, lookups and roles that were marked as internal are gone, such as the roles ``rolling``, ``scaling`` and ``upgrade``. Import the
     playbook that used them, or use the modules and roles in the manual.
