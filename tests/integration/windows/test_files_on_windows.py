@@ -267,7 +267,7 @@ def test_files_arrive_by_scp_too(tmp_path: pathlib.Path, steps: dict[str, dict[s
     with Windows(tmp_path / "scp", "ssh-scp", f"{NET}.21") as machine:
         machine.machine.make_directory(ODD)
         results = Ansible(tmp_path / "ansible").tasks({"scp": machine}, wanted)["scp"]
-        assert [result.get("changed") for result in results] == [True, True, False]
+        assert [result.get("changed") for result in results] == [True, True, False], results
         assert machine.refused() == []
         assert yaml.safe_load(machine.file(f"{ODD}\\database.yaml") or b"") == OPTIONS
         assert machine.files("c:\\Event Store\\3.4.0") == [".es_distribution.json", *EXECUTABLES]
