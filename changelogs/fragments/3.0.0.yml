@@ -7,13 +7,15 @@ release_summary: |
 
   **From 2.x or earlier**
 
-  1. Finish any upgrade, migration or restore with the release that began it. Then update every controller and job, also one that you keep for a
-     disaster. Do not use an earlier release on the cluster again: 2.5.0, for example, restores too few events without an error.
+  1. Finish any upgrade, migration or restore with the release that began it. Then `install this release <docs/docsite/rst/install.rst>`__ on every
+     controller, including CI, AWX and any that you keep for a disaster. Do not use an earlier release on the cluster again: 2.5.0, for example,
+     restores too few events without an error.
   2. Change your inventory and your own playbooks as the breaking changes below say.
-  3. With server 21.10 or later, run ``verify_data`` before any restart or scavenge. Save each stream that it names, with
-     ``inspect -e stream=NAME -e export=FILE``. The restart below hides misnumbered events, and a scavenge can erase them.
-  4. Run ``users --check`` and ``site --check --diff``, and correct the inventory if they show a change that you do not want. Then run ``site`` on
-     all hosts. It updates the units and the timers, and restarts no node.
+  3. With server 21.10 or later, run the playbook ``verify_data`` before any restart, and before the next scavenge is due. It finds streams whose event
+     numbers go backwards. If it names any, `save their events <docs/docsite/rst/troubleshooting.rst#misnumbered-events>`__ now, because the restart
+     in step 5 hides them, and a scavenge can erase them.
+  4. Run ``users --check`` and ``site --check --diff``, and correct the inventory if they show a change that you do not want. If ``users`` has changes
+     that you want, run it. Then run ``site`` on all hosts. It updates the units and the timers, and restarts no node.
   5. Run ``rolling_restart``, and then ``status``.
   6. If you use the alert rules and the dashboard in ``examples``, copy them again.
 
@@ -62,21 +64,21 @@ breaking_changes:
   - "Discovery is by seeds unless ``eventstore_cluster_dns`` is set. If you have relied on the default name, add
     ``eventstore_cluster_dns: cluster1.eventstore.local``."
   - From server 20.6 on, a Linux host that lacks the version fetches the vendor's package. To use other software, set ``eventstore_archive``.
-  - "From server 21.10 on, nodes get ``StreamExistenceFilterSize: 0`` unless the inventory sets a size. That filter hides streams and their ACLs on a node that
-    has received a scavenged log. Follow the checklist above; ``drift`` fails until then. Without the filter, new streams may be created at half the rate while
-    the index is not in memory."
+  - "From server 21.10 on, the server's stream existence filter is turned off (``StreamExistenceFilterSize: 0``), unless the inventory sets a size. The filter
+    hides streams and their ACLs on a node that has received a scavenged log. Follow the checklist above; the playbook ``drift`` fails until its restart.
+    Without the filter, new streams may be created at half the rate while the index is not in memory."
   - For managers under systemd, an ``eventstore_run_dir`` below ``/tmp``, ``/var/tmp`` or ``/dev``, or in memory outside ``/run``, is refused, because the
     manager would not start at boot. Remove the variable.
-  - Variables of a play, a role, an ``import_playbook`` and of ``group_vars`` beside a wrapper now apply, with Ansible's precedence. Delete those that got the
-    warning ``ignored-variable``, and any copy of ``examples/awx/vars_plugins``.
-  - A run that would undo the variables with which your own playbook has deployed the cluster is refused (``missing-variables``). Move them to the inventory.
+  - The variables of your own playbook now apply, with Ansible's usual precedence. That includes those of a play, a role and an ``import_playbook``, and
+    ``group_vars`` next to the playbook. Delete those that got the warning ``ignored-variable``, and any copy of ``examples/awx/vars_plugins``.
+  - If you deploy with variables that only your playbook sets, a run that lacks them is refused (``missing-variables``). Move them to the inventory.
   # Passwords and access
   - A password that YAML reads as a number or a date is refused. Put it in quotes. If it is in use, quote what YAML made of it, such as ``342391`` for
     ``01234567``.
   - A password or passphrase that differs between two reads or two hosts is refused. So is a password, passphrase or CA that is stored inside the installed
     collection. Move it to the vault, or below ``inventory_dir``.
-  - "``site`` and ``restore`` apply the inventory's users and passwords, so give them the vault. ``site`` and ``drift`` fail if the cluster's users or default
-    ACL differ from the inventory: run ``users`` or ``definitions``, or correct the inventory."
+  - "``site`` and ``restore`` apply the inventory's users, so give them the vault. ``site`` changes neither an existing password nor the default ACL, but fails
+    if they differ from the inventory, and so does ``drift``. Run ``users`` or ``definitions``, or correct the inventory."
   - "``restore`` also applies the default ACL and, with TLS, gives ``admin`` the inventory's password. Give applications users of their own."
   - "``status`` fails while ``admin`` or ``ops`` accepts ``changeit``. Set the passwords and run ``users``, or set ``eventstore_admin_password: changeit``."
   - "``es_user``, ``users`` and ``definitions`` fail if a node has not applied a change, and ``es_user`` no longer returns ``restart_required``. Run the
