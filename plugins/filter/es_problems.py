@@ -6,7 +6,6 @@ from __future__ import annotations
 import typing as t
 
 from ..module_utils.common.errors import ProblemFacts, format_problem_lines
-from ..plugin_utils.common.refusals import describe_failure
 
 DOCUMENTATION = r"""
 name: es_problems
@@ -15,7 +14,6 @@ short_description: Internal - Format problems as text
 description:
   - Formats the C(problems) of a plan, or of
     M(eventstore.cluster.es_gossip_facts), one line for each, with where it is and what to do.
-  - Given C(ansible_failed_result), says what failed in the task or in each item of its loop.
 options:
   _input:
     description: The problems, each with C(code), C(text), C(hint) and, unless the text names the place, C(where).
@@ -33,10 +31,8 @@ _value:
 """
 
 
-def es_problems(problems: t.Sequence[ProblemFacts] | t.Mapping[str, t.Any]) -> str:
-    """Format problems as text, each once; or the messages of a failed task."""
-    if isinstance(problems, t.Mapping):
-        return describe_failure(problems)
+def es_problems(problems: t.Sequence[ProblemFacts]) -> str:
+    """Format problems as text, each once."""
     return "\n".join(format_problem_lines(problems))
 
 

@@ -12,7 +12,6 @@ from types import SimpleNamespace
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.filter.es_problems import es_problems
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import refusals
 
 PLAIN = dict.fromkeys(("no_log", "ignore_errors", "failed_when", "until", "run_once", "any_errors_fatal", "register"))
@@ -57,7 +56,14 @@ def test_a_report_gets_the_whole_message_of_each_host(monkeypatch: pytest.Monkey
     errors = [("es1", "Not stopped"), ("es2", "Not started"), ("es2", "Not repaired"), ("es3", "Not stopped")]
     results = [refusals.print_once({"failed": True, "msg": text}, host) for host, text in errors]
     assert "Not" not in str(results)
-    assert list(map(es_problems, results)) == [text for _host, text in errors]
+    assert list(map(refusals.describe_failure, results)) == [text for _host, text in errors]
+
+
+def test_a_failed_task_gives_its_message_and_a_loop_those_of_its_failed_items() -> None:
+    assert refusals.describe_failure({"failed": True, "msg": "no space"}) == "no space"
+    items = [{"failed": True, "msg": "no quorum"}, {"changed": True}, {"failed": True, "msg": "no lease"}]
+    loop = {"failed": True, "msg": "One or more items failed", "results": items}
+    assert refusals.describe_failure(loop) == "no quorum; no lease"
 
 
 def test_the_same_error_of_two_hosts_is_printed_once(monkeypatch: pytest.MonkeyPatch) -> None:
