@@ -20,6 +20,7 @@ INVALID = "- debug:\n    msg: {{ unquoted }} text"
 UNDEFINED = "- ansible.builtin.debug: {msg: '{{ balancer }}'}"
 FAILS_THE_SECOND_TIME = "- ansible.builtin.raw: mkdir {{ inventory_dir }}/../once"
 INCLUDES_NOTHING = "- ansible.builtin.include_tasks: absent.yml"
+ENDS_THE_HOST = "- ansible.builtin.meta: end_host"
 OPENS_A_SILENCE = "- {ansible.builtin.raw: 'true', register: silence}"
 NEEDS_THE_SILENCE = "- ansible.builtin.debug: {msg: '{{ silence.rc }}'}"
 UNREACHABLE = """
@@ -123,7 +124,18 @@ def test_a_failed_include_fails_the_run_and_the_next_one_finishes_the_hooks(clus
     assert (cluster.pids(), cluster.files()) == (pids, cluster.deployed)
 
 
-@pytest.mark.slow  # the previous test
+def test_a_turn_that_a_hook_ends_is_not_reported_as_done(cluster: Site, tmp_path: Path) -> None:
+    pids = cluster.pids()
+    said, ran = Project(cluster, tmp_path / "all", "rolling_restart", rolling_all="cluster1").run(
+        2, before=ENDS_THE_HOST
+    )
+    assert (len(ran), cluster.pids()) == (3, pids)
+    assert "NOT restarted on node1, node2, node3" in said
+    assert "A hook has ended the turn of node1, node2, node3" in said
+    assert sorted(Project(cluster, tmp_path / "pending", "rolling_restart").run(0)[1]) == [f"after {h}" for h in HOSTS]
+
+
+@pytest.mark.slow  # test_a_failed_include_fails_the_run_and_the_next_one_finishes_the_hooks
 @pytest.mark.parametrize(("fault", "code"), [(INCLUDES_NOTHING, 2), (UNREACHABLE, 4)], ids=["include", "unreachable"])
 def test_a_hook_fails_while_all_hosts_are_in_the_batch(site: Site, fault: str, code: int) -> None:
     """That is so when a run finishes the hooks of an earlier one."""

@@ -69,6 +69,11 @@ def list_waiting(hosts: t.Iterable[str]) -> list[str]:
     return [host for host in hosts if find_stage(host) in (Stage.DUE, Stage.POSTPONED)]
 
 
+def list_unworked(hosts: t.Iterable[str]) -> list[str]:
+    """List those of the hosts in a turn with hooks whose work is not done."""
+    return [host for host in hosts if find_stage(host) is not Stage.WORKED]
+
+
 def is_followed(action: Action) -> bool:
     """Tell whether the action's host is in its turn, and another host will have one after it."""
     return find_stage(action.host) is Stage.BEGUN and bool(list_waiting(action.variables["ansible_play_hosts"]))

@@ -35,6 +35,7 @@ class Hooks:
     after: t.Sequence[str] = ()
     others: t.Sequence[str] = ()  # those in the marker that ``after`` does not finish
     is_unfinished: bool = False  # the host has the marker, and this run has to run ``after``; never in a dry run
+    is_open: bool = False  # the ``before`` hooks have begun, and the ``after`` hooks have not ended
     is_in_before: bool = False  # a failure now leaves the nodes running
     can_defer: bool = False  # should the hooks of an earlier run fail, they may wait for this host's turn
 
@@ -75,7 +76,7 @@ def check(task: Task, *, has_turn: bool | None = None, may_pause: bool = False, 
 def begin(task: Task) -> StepResult:
     """Write the marker, before the ``before`` hooks run."""
     files = load_for_turn(task, ["before", "after"])
-    found = Hooks(files["before"], files["after"])
+    found = Hooks(files["before"], files["after"], is_open=True)
     if not found.after or task.is_dry_run:
         return _keep(task, found)
     found = replace(found, others=_list_others(_read_marker(task), found.after), is_unfinished=True, is_in_before=True)
@@ -110,7 +111,14 @@ def finish(task: Task) -> StepResult:
         _write_marker(task, found.others)
     elif found.is_unfinished:
         _remove_marker(task)
-    return {**_keep(task, replace(found, is_unfinished=False, is_in_before=False)), "changed": found.is_unfinished}
+    ended = replace(found, is_unfinished=False, is_open=False, is_in_before=False)
+    return {**_keep(task, ended), "changed": found.is_unfinished}
+
+
+def list_cut_short(hosts: t.Iterable[str]) -> list[str]:
+    """List the hosts that have left their turn between the hooks. Without a failure, only a hook can cause that."""
+    begun = (schedule.Stage.BEGUN, schedule.Stage.WORKED)
+    return [host for host in hosts if _recall(host).is_open and schedule.find_stage(host) in begun]
 
 
 def list_unfinished(hosts: t.Iterable[str]) -> list[str]:
