@@ -78,7 +78,7 @@
     - name: Switch the nodes of this host to the other service
       ansible.builtin.import_role:
         name: eventstore.cluster.services
-        tasks_from: turn.yml
+        tasks_from: take_turn.yml
       vars:
         services_work: service.yml
         services_state: "{{ 'stopped' if take_over_back is defined else 'started' }}"

@@ -10,8 +10,6 @@
     name: eventstore.cluster.services
     tasks_from: turn.yml
   vars:
-    services_decides: turn.begin
-    services_work: service.yml
     preflight_plan: "{{ hostvars[inventory_hostname].preflight_plan | combine(scale_step.turn.running) }}"
     services_state: "{{ scale_step.turn.state }}"
     services_only: "{{ scale_step.turn.services }}"

@@ -115,6 +115,24 @@ def test_the_roles_that_write_make_the_checks_that_were_skipped(site: Site) -> N
     assert not (site.lab / "elsewhere").exists()
 
 
+@pytest.mark.parametrize(
+    ("entry", "variables", "ran"),
+    [("turn", {"services_state": "restarted"}, ["before", "after"]), ("patch", {}, ["patch"])],
+)
+def test_an_entry_point_of_services_restarts_the_node_around_its_hooks(
+    site: Site, entry: str, variables: dict[str, str], ran: list[str]
+) -> None:
+    site.deploy()
+    log, pid = site.folder / "log", site.node("node1").pid
+    hooks = {kind: [str(write(site, f"own_{kind}.yml", [{"raw": f"echo {kind} >>{log}"}]))] for kind in ran}
+    plan = {"import_role": {"name": "eventstore.cluster.preflight", "tasks_from": "plan"}}
+    work = {"import_role": {"name": "eventstore.cluster.services", "tasks_from": entry}}
+    given = {**variables, "eventstore_turn": hooks, "stop_cluster": "cluster1"}
+    play(site, 0, own(plan), own(work, serial=1, vars=given))
+    assert log.read_text().split() == ran
+    assert site.node("node1").pid != pid
+
+
 def test_the_role_deploy_takes_the_module_defaults_that_fit_it(site: Site) -> None:
     config = site.lab / "node1/config/database.yaml"
     defaults = {

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The steps of ``roles/services/tasks/turn.yml``, and those with which a playbook prepares its turns."""
+"""The steps of ``roles/services/tasks/take_turn.yml``, and those with which a playbook prepares its turns."""
 
 from __future__ import annotations
 
@@ -75,7 +75,7 @@ def decide(task: Task) -> StepResult:
 
 
 def begin(task: Task) -> StepResult:
-    """Do as ``decide`` in a playbook that has chosen this host by itself, and prints no summary after a failure."""
+    """Do as ``decide`` in a play that has chosen this host by itself, and prints no summary after a failure."""
     schedule.assign(task, task.host, Turn("", is_rehearsed=True, spares_leader=False))
     return decide(task)
 

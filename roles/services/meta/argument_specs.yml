@@ -26,7 +26,7 @@ argument_specs:
       in the run. A restart also applies C(eventstore_environment), but no other version.
       Refuses a stop or restart that would break quorum. A restart finishes when the nodes are in sync and have caught up.
     options:
-      services_state:
+      services_state: &state
         description: The desired state, as for M(eventstore.cluster.es_service). V(started) does not restart a running service, even if a restart is pending.
         choices: [started, stopped, restarted]
         default: started
@@ -60,6 +60,18 @@ argument_specs:
       stop_wait: &stop_wait
         description: Seconds to wait for the restart lock, and for the cluster to be ready for the stop. The default is 15.
         type: raw
+  turn:
+    short_description: Start, stop or restart the services of one host, between the hooks
+    description: Runs the hooks and the canary of C(eventstore_turn) around the work. Use it in a play with C(serial=1), after the role
+      P(eventstore.cluster.preflight#role).
+    options:
+      services_state: *state
+      stop_cluster: *stop_cluster
+  patch:
+    short_description: Install the updates of one host while its services are stopped
+    description: Reboots the host if necessary. Use it in a play with C(serial=1), after the role P(eventstore.cluster.preflight#role).
+    options:
+      stop_cluster: *stop_cluster
   remove:
     short_description: Remove the services, the configuration and the manager of one host
     description: Stops the services first, unless that would break quorum, in which case it fails. The data is kept.

@@ -29,12 +29,12 @@ module es_projection: cluster cluster.cluster_size cluster.endpoints cluster.nam
 module es_scavenge: cluster cluster.break_lease cluster.cluster_size cluster.endpoints cluster.name cluster.owner
   cluster.tls cluster.tls.ca data discard_undeleted every index job log name password state sync_only
   user verify verify_rate
-module es_service: arguments cluster cluster.break_lease cluster.calm cluster.cluster_size cluster.data
-  cluster.endpoints cluster.hold cluster.hold_arguments cluster.name cluster.new cluster.override cluster.owner
-  cluster.release_hold cluster.settle cluster.stall cluster.tls cluster.tls.ca cluster.wait cluster.whole
-  config daemon_reload enabled environment executable group kind name provider replaces reset_connections
-  run_dir start_empty state timeout upgrade upgrade.arguments upgrade.executable upgrade.files upgrade.from
-  upgrade.revive user version wrapper writable
+module es_service: arguments cluster cluster.break_lease cluster.calm cluster.cluster_size cluster.endpoints
+  cluster.hold cluster.name cluster.new cluster.override cluster.owner cluster.release_hold cluster.settle
+  cluster.stall cluster.tls cluster.tls.ca cluster.wait cluster.whole config daemon_reload enabled environment
+  executable group kind name provider replaces reset_connections run_dir start_empty state timeout upgrade
+  upgrade.arguments upgrade.executable upgrade.files upgrade.from upgrade.revive user version wrapper
+  writable
 module es_subscription: cluster cluster.cluster_size cluster.endpoints cluster.name cluster.tls cluster.tls.ca
   cluster_size endpoints password subscriptions subscriptions.buffer_size subscriptions.check_point_after_milliseconds
   subscriptions.extra_statistics subscriptions.group subscriptions.live_buffer_size subscriptions.max_check_point_count
@@ -75,7 +75,7 @@ playbook remove: allow_skipped_events break_lease database_remove_data stop_clus
 playbook render: render_directory
 playbook renew_certificates: renew_days
 playbook repair: allow_skipped_events break_lease eventstore_report repair_discard stop_cluster stop_wait
-playbook replace: allow_skipped_events break_lease eventstore_report lost replace_lost stop_cluster stop_wait
+playbook replace: allow_skipped_events break_lease eventstore_report lost stop_cluster stop_wait
 playbook replay_parked: replay_from replay_group replay_limit replay_stream
 playbook restore: allow_skipped_events backup_name backup_timeout break_lease eventstore_report lost repository_as_of
   restore_again restore_discard restore_until stop_cluster stop_wait
@@ -95,26 +95,14 @@ playbook support_bundle: support_directory
 playbook take_over: allow_skipped_events break_lease stop_cluster stop_wait take_over_back take_over_changes
 playbook upgrade_plan: eventstore_report upgrade_to
 playbook users: ''
-playbook verify_data: eventstore_report
+playbook verify_data: accept_misnumbered eventstore_report
 playbook windows_live_check: windows_live_check
 role certificates main: certificates_part certificates_renew_days
 role database main: ''
-role database remove: break_lease database_remove_data stop_cluster stop_wait
-role database restart: break_lease database_restart_all stop_cluster stop_wait
-role database start: ''
-role database stop: break_lease stop_cluster stop_wait
-role database upgrade: break_lease database_previous database_revive stop_cluster stop_wait
-role database write: database_suffix
 role distribution main: ''
 role distribution remove: ''
 role manager main: ''
-role manager remove: break_lease stop_cluster stop_wait
-role manager restart: break_lease manager_restart_all stop_cluster stop_wait
-role manager start: ''
-role manager stop: break_lease stop_cluster stop_wait
-role manager upgrade: break_lease manager_previous manager_revive stop_cluster stop_wait
-role manager write: manager_suffix
-role preflight last: eventstore_inventory_group preflight_group preflight_last_version
+role preflight last: eventstore_inventory_group preflight_last_version
 role preflight look: ''
 role preflight main: eventstore_admin_password eventstore_admin_user eventstore_advertise_host eventstore_archive
   eventstore_archive_checksum eventstore_backup_bandwidth eventstore_backup_dir eventstore_backup_drill_dir
@@ -125,7 +113,7 @@ role preflight main: eventstore_admin_password eventstore_admin_user eventstore_
   eventstore_clone_of eventstore_cluster_dns eventstore_cluster_mode eventstore_cluster_name eventstore_config_dir
   eventstore_continuous_backup eventstore_data_dir eventstore_database_options eventstore_default_acl
   eventstore_discovery eventstore_environment eventstore_executable eventstore_exporter_port eventstore_ext_http_port
-  eventstore_ext_ip eventstore_ext_tcp_port eventstore_firewall_clients eventstore_first_passwords eventstore_group
+  eventstore_ext_ip eventstore_ext_tcp_port eventstore_firewall_clients eventstore_firewall_peers eventstore_group
   eventstore_int_http_port eventstore_int_ip eventstore_int_tcp_port eventstore_inventory_group eventstore_keep_versions
   eventstore_leaving eventstore_log_dir eventstore_managed eventstore_manager_config eventstore_manager_ext_http_port
   eventstore_manager_int_http_port eventstore_manager_log_dir eventstore_manager_options eventstore_migrate_from
@@ -139,14 +127,15 @@ role preflight main: eventstore_admin_password eventstore_admin_user eventstore_
   eventstore_service_timeout eventstore_start_at_boot eventstore_subscriptions eventstore_tls eventstore_turn
   eventstore_unfiltered_subscriptions eventstore_user eventstore_users eventstore_verify_rate eventstore_verify_schedule
   eventstore_version eventstore_watchdog_config eventstore_windows_wrapper eventstore_windows_wrapper_checksum
-  preflight_group preflight_last_version preflight_other_version start_empty
-role preflight plan: eventstore_inventory_group preflight_group
-role preflight version: eventstore_inventory_group preflight_group
+  preflight_last_version preflight_other_version start_empty
+role preflight plan: eventstore_inventory_group
 role quorum main: quorum_done quorum_settle quorum_timeout quorum_until quorum_version
 role quorum spare: stop_cluster
 role services data: database_remove_data services_check_data
 role services main: start_empty
+role services patch: stop_cluster
 role services remove: break_lease services_kept stop_cluster stop_wait
 role services state: break_lease release_hold services_hold services_only services_previous services_revive
   services_state services_writable start_empty stop_cluster stop_wait
+role services turn: services_state stop_cluster
 role services write: services_suffix
