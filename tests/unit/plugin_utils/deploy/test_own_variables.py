@@ -24,7 +24,7 @@ def make_action(**variables: object) -> t.Any:
 
 
 def make_look(text: str, config: str = CONFIG, *deployed: str) -> t.Any:
-    nodes = [{"config": each} for each in (config, *deployed)]
+    nodes = [{"config": each, "is_ours": False} for each in (config, *deployed)]
     return {"variable_records": {f"{config}.variables": text}, "deployed": {"nodes": nodes}}
 
 
@@ -65,6 +65,24 @@ def test_a_playbook_is_refused_only_for_what_it_would_undo(
     for playbook in playbooks:
         refused = [is_refused(monkeypatch, playbook, make_look(record(name))) for name in (OPTIONS, KEEP)]
         assert refused == [needs_options, needs_retention], playbook
+
+
+@pytest.mark.parametrize(
+    ("playbook", "needs_acl", "needs_users"),
+    [("site", True, False), ("scale", True, False), ("restore", True, True), ("start", False, False)],
+)
+def test_the_acl_decides_an_option_and_a_restore_applies_it_with_the_users(
+    monkeypatch: pytest.MonkeyPatch, playbook: str, needs_acl: bool, needs_users: bool
+) -> None:
+    looks = [make_look(record(name)) for name in ("eventstore_default_acl", "eventstore_users")]
+    assert [is_refused(monkeypatch, playbook, look) for look in looks] == [needs_acl, needs_users]
+
+
+def test_a_record_follows_its_node_to_another_directory(monkeypatch: pytest.MonkeyPatch) -> None:
+    look = make_look(record(OPTIONS), OTHER)
+    look["deployed"]["nodes"][0]["is_ours"] = True
+    assert is_refused(monkeypatch, "site", look)
+    assert own_variables.plan_record(make_action(preflight_look=look)) == (f"{CONFIG}.variables", record(OPTIONS))
 
 
 def test_a_failover_that_would_rewrite_the_jobs_needs_their_settings(monkeypatch: pytest.MonkeyPatch) -> None:
