@@ -1752,7 +1752,8 @@ codes:
     severity: [preflight]
     meaning: >-
       A service that this collection has installed under another name uses a configuration file or a data directory of
-      the plan. Usually the inventory is a copy that still has the hosts of another cluster.
+      the plan, or a host of a new cluster has the file `cluster.secrets` of another one. Usually the inventory is a
+      copy that still has the hosts of another cluster.
 
   other-data:
     severity: [refusal]

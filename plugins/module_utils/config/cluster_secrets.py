@@ -20,7 +20,7 @@ MODE = 0o600
 # The common name of a CA that this collection has created is that of its cluster, and a random mark.
 _AUTHORITY_NAME = re.compile(r"(.+) CA [0-9a-f]{8}")
 _CLUSTER_CHARACTERS = 52  # a common name has 64 at most
-_KEYS = ("first_admin_password", "first_ops_password", "ca_certificate", "ca_key")
+_KEYS = ("first_admin_password", "first_ops_password", "ca_certificate", "ca_key", "cluster")
 
 
 @dataclass(frozen=True, repr=False)
@@ -28,6 +28,7 @@ class Secrets:
     """The generated secrets of a cluster. A part that the inventory supplies is empty.
 
     From 23.6 on, the first leader gives admin and ops the two first passwords in place of the default one.
+    ``cluster``: the name that the cluster had when they were generated.
     """
 
     user: str = ""
@@ -36,6 +37,7 @@ class Secrets:
     first_ops_password: str = ""
     ca_certificate: str = ""
     ca_key: str = ""
+    cluster: str = ""
 
     def __bool__(self) -> bool:
         return any(asdict(self).values())

@@ -45,7 +45,7 @@ from ...module_utils.service.units import planned
 from ..common.action import TaskFailure
 from ..common.inventory_variables import Reader
 from ..common.playbook_options import read_given
-from ..deploy import hooks, own_variables, replication_port, server_archive, unmanaged, unplanned_variables
+from ..deploy import hooks, new_secrets, own_variables, replication_port, server_archive, unmanaged, unplanned_variables
 from ..deploy.work import is_site
 from . import lost_hosts, node_certificates, site_look
 
@@ -90,6 +90,7 @@ def inspect_host(
             look = _inspect_linux(task, machine, certificates=certificates, is_upgrade=is_upgrade)
         _complete_problems(task, look, machine)
     own_variables.require_after_look(task, look)
+    new_secrets.follow_directory(task, look)
     return look
 
 

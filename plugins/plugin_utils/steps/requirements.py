@@ -46,7 +46,7 @@ if t.TYPE_CHECKING:
     from ..common.remote.logins import HostVars
     from ..common.step import StepResult, Task
 
-_ONLY_FOR_A_START = (conditions.EMPTY, "no-software")
+_NO_SOFTWARE = "no-software"
 
 
 @dataclass(frozen=True)
@@ -211,7 +211,7 @@ def _check_with_nodes(task: Task, purpose: Purpose) -> Verdict:
     gossip = _ask_nodes(task, cluster, awaits_election=True)
     found = _find_problems(task, purpose, gossip)
     clocks = [each for each in found if is_controller_clock(each, gossip, purpose.playbook, looks)]
-    ignored = _list_ignored_codes(purpose, looks)
+    ignored = _list_ignored_codes(task, purpose)
     problems = [each for each in found if each not in clocks and each["code"] not in ignored]
     is_staged = purpose.may_stage and _can_stage(task, cluster, gossip, problems)
     if problems and not is_staged:
@@ -280,10 +280,13 @@ def _require_stop(task: Task, problems: list[ProblemFacts], gossip: GossipFacts)
     return [*(advise_to_stop_first(problem, gossip, task.plan).facts() for problem in running), *others]
 
 
-def _list_ignored_codes(purpose: Purpose, looks: HostStates) -> t.Collection[str]:
-    """A problem can hide others, so none is passed over where data are at stake."""
-    has_data = any(node.get("has_data") is not False for node in identity.index_seen_nodes(looks).values())
-    return () if purpose.starts or has_data else _ONLY_FOR_A_START
+def _list_ignored_codes(task: Task, purpose: Purpose) -> t.Collection[str]:
+    """Return the problems that matter only for a start. One can hide others, so none is passed over beside data."""
+    seen = identity.index_seen_nodes(task.preflight_results).values()
+    if purpose.starts or any(node.get("has_data") is not False for node in seen):
+        return ()
+    # If a host that was not seen has the cluster's data and secrets, new secrets on the others would outvote its own.
+    return (_NO_SOFTWARE,) if new_secrets.are_unstored(task) else (_NO_SOFTWARE, conditions.EMPTY)
 
 
 def _can_stage(task: Task, cluster: Cluster, gossip: GossipFacts, problems: t.Sequence[ProblemFacts]) -> bool:

@@ -34,7 +34,7 @@ def ask(path: Path) -> Answer:
 
 def test_the_stored_file_opens() -> None:
     found = cluster_secrets.parse(ask(STORED).text)
-    assert (found.user, found.password) == ("admin", "00112233445566778899aabbccddeeff")
+    assert (found.cluster, found.user, found.password) == ("orders", "admin", "00112233445566778899aabbccddeeff")
     assert (found.first_admin_password, found.first_ops_password) == ("1" * 32, "2" * 32)
     assert (found.ca_certificate, found.ca_key) == ("a certificate\nas PEM\n", "its key\nas PEM\n")
     assert found.password not in repr(found)

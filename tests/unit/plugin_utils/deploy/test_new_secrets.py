@@ -50,7 +50,7 @@ def generate(**given: t.Any) -> t.Any:
 )
 def test_only_what_a_new_cluster_lacks_is_generated(known: t.Any, given: t.Any, parts: set[str]) -> None:
     generate(**given)
-    assert {name for name, value in vars(known.secrets).items() if value} == parts
+    assert {name for name, value in vars(known.secrets).items() if value} - {"cluster"} == parts
     assert "typed" not in known.text
 
 
@@ -58,6 +58,24 @@ def test_the_secrets_of_an_interrupted_run_stay(known: t.Any) -> None:
     generate()
     before = known.text
     generate()
+    assert known.text == before
+
+
+def test_a_new_cluster_does_not_take_the_secrets_that_another_one_has_left(known: t.Any) -> None:
+    generate()
+    known.hosts, known.kinds = ["es1", "es2"], {"es1": kept_secrets.ABSENT, "es2": kept_secrets.FOUND}
+    action = make_action(password="")
+    action.plan["cluster_name"] = "staging"
+    with pytest.raises(TaskFailure, match=r"other-cluster: es2: .* generated for the cluster orders") as refusal:
+        new_secrets.generate(action, starts=True)
+    assert "mv /etc/eventstore/cluster.secrets " in refusal.value.text
+
+
+def test_a_renamed_cluster_keeps_its_secrets(known: t.Any) -> None:
+    generate()
+    before, action = known.text, make_action(FULL, password="")
+    action.plan["cluster_name"] = "renamed"
+    new_secrets.generate(action, starts=True)
     assert known.text == before
 
 
@@ -119,12 +137,13 @@ def test_the_secrets_follow_the_configuration_to_another_directory(
 ) -> None:
     kept = Secrets("admin", "generated")
 
-    def ask(_action: object, hosts: list[str], paths: dict[str, str]) -> dict[str, kept_secrets.Answer]:
-        assert (hosts, paths) == (["es1"], {"es1": "/former/cluster.secrets"})
-        return {"es1": kept_secrets.Answer(kept_secrets.FOUND, kept.format())}
+    def ask(_action: object, hosts: list[str], path: str) -> dict[str, kept_secrets.Answer]:
+        assert path == "/former/cluster.secrets"
+        stray = kept_secrets.Answer(kept_secrets.FOUND, Secrets("admin", "outdated").format())
+        return {**dict.fromkeys(hosts, kept_secrets.Answer(kept_secrets.FOUND, kept.format())), "es1": stray}
 
     monkeypatch.setattr(kept_secrets, "_ask_hosts", ask)
-    action = make_action(FULL, password="")
-    action.preflight_results["es1"]["deployed"] = {"nodes": [{"is_ours": True, "config": config}]}
-    new_secrets.generate(action, starts=True)
+    known.hosts = ["es1", "es2", "es3"]
+    look: t.Any = {"deployed": {"nodes": [{"is_ours": True, "config": config}]}}
+    new_secrets.follow_directory(make_action(FULL, password=""), look)
     assert known.secrets == (kept if is_moved else Secrets())

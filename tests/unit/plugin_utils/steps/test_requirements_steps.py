@@ -157,6 +157,16 @@ def test_the_nodes_are_asked_where_their_files_say_except_in_an_upgrade(cluster:
     assert [call.args[1]["cluster"] for call in cluster.task.run_step.call_args_list] == [MOVED, CLUSTER]
 
 
+@pytest.mark.parametrize("has_new_secrets", [True, False])
+def test_a_role_that_starts_nothing_stores_no_new_secrets_while_a_host_may_have_data(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch, has_new_secrets: bool
+) -> None:
+    monkeypatch.setattr(requirements.new_secrets, "are_unstored", lambda _task: has_new_secrets)
+    cluster.codes = ["start-empty"]
+    with pytest.raises(TaskFailure, match="start-empty") if has_new_secrets else contextlib.nullcontext():
+        cluster.check(starts=False)
+
+
 def test_a_query_that_fails_is_the_failure_of_the_task(cluster: Cluster) -> None:
     cluster.deployed["tls"], cluster.task.run_step.return_value = {"ca": "nowhere"}, {"failed": True, "msg": "no CA"}
     with pytest.raises(ModuleFailed, match="no CA"):
