@@ -11,6 +11,7 @@ import shlex
 import shutil
 import subprocess
 import typing as t
+import uuid
 from pathlib import Path
 
 import psutil
@@ -18,7 +19,7 @@ import pytest
 import yaml
 
 from tests.plays.migration import provide_group
-from tests.support.lab_site import ANSIBLE_COMPLAINS, BIN, PLUGINS, ROOT, changed, curl
+from tests.support.lab_site import ANSIBLE_COMPLAINS, BIN, PLUGINS, ROOT, append, changed, curl
 
 TLS = "26.0.4"
 ROLES = """
@@ -27,6 +28,14 @@ ROLES = """
   serial: 1
   roles: [eventstore.cluster.preflight, eventstore.cluster.distribution, eventstore.cluster.certificates, eventstore.cluster.services]
 """  # noqa: E501
+ENTRY_POINTS = """
+- hosts: eventstore
+  gather_facts: false
+  roles: [eventstore.cluster.distribution]
+  tasks:
+    - ansible.builtin.import_role: {name: eventstore.cluster.services, tasks_from: write}
+    - ansible.builtin.import_role: {name: eventstore.cluster.services, tasks_from: state}
+"""
 
 
 class Project:
@@ -100,6 +109,29 @@ def test_the_defaults_give_a_closed_cluster(project: Project, version: str, ip: 
     said = project.play("site")
     assert set(changed(said).values()) == {0}
     assert "pending" not in said
+
+
+def test_a_cluster_that_is_written_and_then_started_is_closed_too(project: Project) -> None:
+    ip = "127.0.2.14"
+    project.add("eventstore", [ip], "3.4.0", eventstore_cluster_mode="nodes")
+    (project.folder / "own.yml").write_text(ENTRY_POINTS)
+    login = project.read_login(project.run("ansible-playbook", "own.yml", "-i", "hosts.yml"))
+    assert project.log_in(ip, login, "admin:changeit", "ops:changeit", scheme="http") == [200, 401, 401]
+    assert append(f"{ip}:2113", str(uuid.uuid4())) == 401
+
+
+@pytest.mark.slow
+def test_the_secrets_follow_the_configuration_to_another_directory(project: Project) -> None:
+    ip = "127.0.2.15"
+    group = project.add("eventstore", [ip], TLS)
+    login = project.read_login(project.play("site"))
+    group["vars"]["eventstore_config_dir"] += "-moved"
+    assert "eventstore has quorum" in project.play("status")
+    assert "a restart of es-eventstore-database is pending" in project.play("site")
+    project.play("rolling_restart", stop_cluster="eventstore")
+    shutil.rmtree(project.locate("eventstore1").parent)
+    assert project.read_login(project.play("status")) == login
+    assert project.log_in(ip, login) == [200]
 
 
 @pytest.mark.slow

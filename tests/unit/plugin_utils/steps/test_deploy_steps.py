@@ -422,10 +422,11 @@ def test_only_site_removes_the_timer_of_the_last_deleted_schedule(playbook, clus
     assert [warning.removeprefix(start).partition(".")[0] for warning in warnings] == warned
 
 
-def test_a_new_cluster_is_marked_before_its_start_but_not_in_a_dry_run(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(deploy_services.access, "plan_marker", lambda _action: File("/marker", ""))
-    assert Host().list_calls("deploy_services.set_up") == "update service"
-    assert Host().list_calls("deploy_services.set_up", check=True) == "service"
+def test_a_new_cluster_is_marked_before_its_files_but_not_in_a_dry_run(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(deploy.access, "plan_marker", lambda _action: File("/marker", ""))
+    assert Host().list_calls("deploy.write_files") == "update config"
+    assert Host().list_calls("deploy.write_files", check=True) == "config"
+    assert Host().list_calls("deploy.write_files", suffix=".next") == "config"
 
 
 @pytest.mark.parametrize("hold", [None, {"operation": "migrate"}])
