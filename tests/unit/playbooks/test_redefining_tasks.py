@@ -44,7 +44,8 @@ def test_only_these_playbooks_deploy_the_configuration_and_the_services_together
 
 
 def test_the_public_entry_point_applies_the_environment_only_at_a_restart() -> None:
-    task = yaml.safe_load((ROOT / "roles/services/tasks/state.yml").read_text())[-1]
+    tasks = yaml.safe_load((ROOT / "roles/services/tasks/state.yml").read_text())
+    (task,) = [each for each in tasks if each.get("ansible.builtin.import_tasks") == "service.yml"]
     parts = jinja2.nativetypes.NativeTemplate(task["vars"]["services_redefine"])
     found = [parts.render(services_state=state) for state in ("started", "stopped", "restarted")]
     assert found == [[], [], ["environment"]]

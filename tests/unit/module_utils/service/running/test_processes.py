@@ -185,3 +185,19 @@ def test_a_new_ca_requires_one_reload(processes: Processes, tmp_path: Path, monk
     assert serve(run_dir=tmp_path).find_reload_reasons(2) == []
     write(tmp_path / "es.reloaded", "", 300)
     assert count(tmp_path) == 0
+
+
+@pytest.mark.parametrize(
+    ("arguments", "config", "is_other"),
+    [
+        (("--config", "/old/db.yaml"), "/new/db.yaml", True),
+        (("--config", "/new/../new/db.yaml"), "/new/db.yaml", False),
+        ((), "/new/db.yaml", False),
+        (("--config", "/old/db.yaml"), None, False),
+    ],
+)
+def test_a_process_reads_another_configuration_only_if_it_names_one(
+    processes: Processes, arguments: tuple[str, ...], config: str | None, is_other: bool
+) -> None:
+    processes.add(2, "node", *arguments)
+    assert serve(config).reads_other_config(2) == is_other
