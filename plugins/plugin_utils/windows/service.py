@@ -138,6 +138,9 @@ class WindowsService:
     def name(self) -> str:
         return self._name
 
+    def enables(self, state: str) -> bool:
+        return state == "installed" and self._params["enabled"] is not False
+
     def look(self, state: str) -> states.Steps:
         self._server.prefetch(state, self._program, self._registration.parts if state in states.PRESENT else ())
         found = self._server.read()

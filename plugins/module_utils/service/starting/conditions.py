@@ -504,6 +504,11 @@ def _check_survey(survey: Survey, empty: str) -> Problem | None:
         "Switch on all hosts, and start the nodes that have data first. To discard the events that only they have, "
         f"add cluster: {{new: {survey.cluster}}} to the task"
     )
+    if any((survey.others or {}).values()):
+        hint += (
+            ". If the other hosts have lost their data for good, also use --limit, with the hosts that have data and "
+            "only as many empty ones as a quorum needs. Once they have a leader, run the task on all hosts without new"
+        )
     return problem and replace(problem, hint=hint, remedies=[])
 
 

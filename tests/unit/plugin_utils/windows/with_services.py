@@ -212,6 +212,9 @@ class Admission:
         self.obstacles = obstacles
         return []
 
+    def decide_boot(self) -> None:
+        """No node is new."""
+
     def permit_unstopped(self) -> Unstopped:
         return Unstopped(None, lambda: Stop("es", ()), waits=False)
 

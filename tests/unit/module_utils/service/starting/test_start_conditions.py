@@ -507,16 +507,22 @@ def test_a_node_on_all_addresses_is_not_counted_twice_right_after_its_stop() -> 
     assert find_refusal_code(case, ONE_DOWN) == ""
 
 
-def start_unseen(monkeypatch: pytest.MonkeyPatch, own: Node, survey: Survey, *sweeps: t.Any) -> str:
-    """Start n3 in a task without the option cluster. Return "asks", the code of its refusal, or nothing."""
+def start_unseen(
+    monkeypatch: pytest.MonkeyPatch, own: Node, survey: Survey, *sweeps: t.Any, enables: bool = False
+) -> str:
+    """Start or enable n3 in a task without the option cluster. Return "asks", the code of its refusal, or nothing."""
     left = list(sweeps)
     monkeypatch.setattr(query, "ask", lambda *_asked: left.pop(0) if left[1:] else left[0])
     files = MagicMock(keeps_down=False, look=lambda _occasion: [own])
     files.find_peers.return_value = ClusterClient({"endpoints": ENDPOINTS})
     files.pose_question.return_value = Question(3, 1, [], [], [], {})
     options = {"service": "es", "version": "4.1.4", "is_manager": False, "start_empty": False, "check_mode": False}
+    admission = Admission(files, None, survey=survey, **options)
     try:
-        Admission(files, None, survey=survey, **options).decide(START)
+        if enables:
+            admission.decide_boot()
+        else:
+            admission.decide(START)
     except Unanswered:
         return "asks"
     except ServiceError as refusal:
@@ -542,6 +548,19 @@ def test_without_preflight_an_empty_voter_needs_a_quorum_or_a_look_at_the_other_
     monkeypatch: pytest.MonkeyPatch, own: Node, survey: Survey, sweeps: t.Any, expected: str
 ) -> None:
     assert start_unseen(monkeypatch, own, survey, *sweeps) == expected
+    assert start_unseen(monkeypatch, own, survey, *sweeps, enables=True) == expected
+
+
+@pytest.mark.parametrize("facts", [{"runs": True}, {"hold": MagicMock()}], ids=["running", "held"])
+def test_a_boot_adds_no_voter_that_runs_or_is_held(monkeypatch: pytest.MonkeyPatch, facts: t.Any) -> None:
+    assert start_unseen(monkeypatch, replace(NEW, **facts), Survey({"a": True}, "c"), ALL_DOWN, enables=True) == ""
+
+
+@pytest.mark.parametrize(("has_data", "is_advised"), [(True, True), (None, False)])
+def test_an_own_play_is_told_how_to_copy_the_only_data(has_data: bool | None, is_advised: bool) -> None:
+    case = make_case(NEW, cluster=None, survey=Survey({"a": False, "b": has_data}, "c"))
+    (problem,) = conditions.find_cluster_refusals(case, conditions.Sweep(ClusterView(ALL_DOWN, 3), {}))
+    assert ("--limit" in problem.hint) == is_advised
 
 
 @pytest.mark.parametrize(("sibling", "has_data"), [(NEW, False), (SOUND, True)])
