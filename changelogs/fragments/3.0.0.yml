@@ -66,7 +66,8 @@ breaking_changes:
   - From server 20.6 on, a Linux host that lacks the version fetches the vendor's package. To use other software, set ``eventstore_archive``.
   - "From server 21.10 on, the server's stream existence filter is turned off (``StreamExistenceFilterSize: 0``), unless the inventory sets a size. The filter
     hides streams and their ACLs on a node that has received a scavenged log. Follow the checklist above; the playbook ``drift`` fails until its restart.
-    Without the filter, new streams may be created at half the rate while the index is not in memory."
+    Without the filter, new streams may be created at half the rate while the index is not in memory. If you write the configuration with your own task of
+    ``es_config``, add that option yourself."
   - For managers under systemd, an ``eventstore_run_dir`` below ``/tmp``, ``/var/tmp`` or ``/dev``, or in memory outside ``/run``, is refused, because the
     manager would not start at boot. Remove the variable.
   - The variables of your own playbook now apply, with Ansible's usual precedence. That includes those of a play, a role and an ``import_playbook``, and
@@ -116,8 +117,8 @@ breaking_changes:
   - "es_config - a task without ``exclusive`` fails if it would remove an option from the file. Set ``exclusive: false`` to keep the other options, or
     ``exclusive: true`` to remove them."
   - es_config, es_service - a ``version`` of a series that was never released is refused. Put ``23.10`` in quotes, because YAML reads it as ``23.1``.
-  - es_service - an empty voter starts only if the other nodes have quorum or no other host has data. Keep all hosts reachable during a first deployment, or
-    confirm with ``cluster.new``.
+  - es_service - an empty voter is started or enabled only if the other nodes have quorum or no other host has data. Keep all hosts reachable during a first
+    deployment, or confirm with ``cluster.new``. To prepare an image, set ``enabled`` to false.
   - es_service - no voter is stopped, and no new one started, while a voter runs that the inventory lacks, or one more than ``ClusterSize``. That includes the
     clones of servers up to 5.x. Switch off such a host, or stop and disable its service.
   - es_service - with ``serial``, ``throttle``, a loop or few forks, ``reloaded`` refuses a certificate that other nodes reject. To change the CA or the common
@@ -145,6 +146,9 @@ bugfixes:
   - es_service - a read-only replica that the voters could not reach blocked the stop of a voter.
   - es_user - before server 5.0, a change of groups did not apply to a user who had already logged in.
   - es_gossip_facts - a DNS name that only the hosts can resolve gave a cluster without quorum. Up to server 5.x, ``address`` could be the internal address.
+  - site, replace - a new voter could start beside a lost one that gossip had forgotten, although that one could return.
+  - recover - after the loss of two of three hosts, its commands were refused if the new hosts had other addresses.
+  - rolling_restart, patch - the run succeeded if a hook had ended a host's turn with ``end_host``.
   - site - with managers, it could start a new voter beside a running one that the inventory lacks.
   - site - the first run failed if the leader kept the default password, as some server versions do. It now restarts that node.
   - site - on Windows, the repeat of an interrupted first run succeeded without setting the passwords.

@@ -27,6 +27,7 @@ class Verdict:
     staging: str = ""  # why the play may only stage its files, and how they are deployed
     absent: t.Mapping[str, waits.Absence] = field(default_factory=dict)  # in a playbook that stops one host at a time
     migration: holds.Migration | None = None  # whose new nodes playbook site deploys without starting them
+    given_up: t.Sequence[str] = ()  # the addresses of lost voters, whose places the new nodes take without a quorum
 
 
 STATUS: Notes[HostState] = Notes("status")

@@ -52,7 +52,7 @@ def choose(
         refusals = holds.find_holds(nodes, operation=conversion.PLAYBOOK, is_running=is_other_run_here)
         refusals = refusals or conversion.check_way(plan, gossip, way, lost=lost, confirmed=typed.stop_cluster)
     else:
-        refusals = scaling.check_scaling(plan, gossip, nodes, lost=lost, confirmed=typed.stop_cluster)
+        refusals = scaling.check_scaling(plan, gossip, nodes, lost=lost, confirmed=typed.stop_cluster, looks=looks)
     outdated = scaling.list_outdated_machines(plan, gossip, nodes) if lost else []
     if problems := _check_hosts(gossip, plan, looks, refusals, is_half_upgraded=bool(outdated)):
         raise TaskFailure.of(problems)

@@ -19,7 +19,7 @@ from ...module_utils.deploy.checks.all_machines import advise_to_stop_first
 from ...module_utils.deploy.deployed.changes import check_pending_changes
 from ...module_utils.deploy.deployed.following import follow_record
 from ...module_utils.deploy.fence.keeping import check_fence
-from ...module_utils.deploy.plan import in_use, waits
+from ...module_utils.deploy.plan import in_use, scaling, waits
 from ...module_utils.deploy.plan.lost import list_lost
 from ...module_utils.deploy.reports.machine_problems import find_machine_problems, is_controller_clock
 from ...module_utils.deploy.reports.summary import format_machine_notes
@@ -225,7 +225,22 @@ def _check_with_nodes(task: Task, purpose: Purpose) -> Verdict:
         has_passed_all=not found and not purpose.only_version,
         staging=in_use.explain_staging(plan, looks, check_mode=task.is_dry_run) if is_staged else "",
         absent=_find_absent_hosts(task, gossip, purpose.playbook),
+        given_up=_give_up_voters(task, purpose, gossip),
     )
+
+
+def _give_up_voters(task: Task, purpose: Purpose, gossip: GossipFacts) -> list[str]:
+    """Return the addresses to shut out, if new_cluster lets new hosts take the place of a lost majority."""
+    plan, looks = task.plan, task.preflight_results
+    is_confirmed = purpose.new_cluster == plan["cluster_name"] and not purpose.only_version
+    if not (is_confirmed and scaling.is_majority_lost(plan, gossip, identity.index_seen_nodes(looks))):
+        return []
+    if absent := scaling.list_absent_voters(plan, gossip, looks):
+        task.warn(
+            f"The former voters at {', '.join(absent)} must never run again. Under systemd, the nodes deny all "
+            "traffic with these addresses, so do not give them to clients"
+        )
+    return absent
 
 
 def _ask_nodes(task: Task, cluster: Cluster, *, awaits_election: bool) -> GossipFacts:

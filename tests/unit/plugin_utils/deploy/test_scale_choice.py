@@ -78,7 +78,8 @@ def test_the_step_is_checked_with_what_the_operator_has_confirmed() -> None:
         (plan_step(), "scale", "check_scaling"),
         (plan_step(leader="", find_way=CONVERTS), "convert", "check_way"),
     ):
-        assert (step.way, step.outdated, asked[check]) == ([way], [], {"lost": "", "confirmed": "typed"})
+        assert (step.way, step.outdated, asked[check]["lost"], asked[check]["confirmed"]) == ([way], [], "", "typed")
+        assert ("looks" in asked[check]) == (way == "scale")
         assert asked["check_all_machines"] == {"sizes_change": True}
 
 

@@ -167,6 +167,19 @@ def test_a_role_that_starts_nothing_stores_no_new_secrets_while_a_host_may_have_
         cluster.check(starts=False)
 
 
+@pytest.mark.parametrize(
+    ("purpose", "given_up"),
+    [({"new_cluster": "cluster1"}, ["192.0.2.9"]), ({}, []), ({"new_cluster": "cluster1", "only_version": True}, [])],
+)
+def test_new_cluster_gives_up_the_lost_majority(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch, purpose: t.Any, given_up: list[str]
+) -> None:
+    monkeypatch.setattr(requirements.scaling, "list_absent_voters", lambda *_seen: ["192.0.2.9"])
+    assert cluster.check(**purpose).given_up == []
+    cluster.task.variables["hostvars"]["es1"]["preflight_look"]["nodes"] = [{"name": "database", "has_data": True}]
+    assert cluster.check(**purpose).given_up == given_up
+
+
 def test_a_query_that_fails_is_the_failure_of_the_task(cluster: Cluster) -> None:
     cluster.deployed["tls"], cluster.task.run_step.return_value = {"ca": "nowhere"}, {"failed": True, "msg": "no CA"}
     with pytest.raises(ModuleFailed, match="no CA"):

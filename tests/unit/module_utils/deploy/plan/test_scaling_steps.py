@@ -53,7 +53,8 @@ def gossip(master: str = "es1", away: str = "", *, agreed: bool = True) -> dict[
         }
         for host in HOSTS
     ]
-    return {"master": {"name": f"{master}/database"} if master else None, "members": members, "agreed": agreed}
+    leader = {"name": f"{master}/database"} if master else None
+    return {"master": leader, "members": members, "agreed": agreed, "has_quorum": bool(master)}
 
 
 def test_the_step_names_the_machine_its_service_and_what_comes_after():
@@ -325,6 +326,51 @@ def test_a_successor_at_the_same_address_is_not_asked_about_nodes_that_scale_has
     facts["members"][3:] = [{**DEAD, "in_sync": False, "state": "Unknown"}]
     found = scaling.check_scaling(THREE, facts, seen(3, 3, 0), lost="es3")
     assert [problem.code for problem in found] == codes
+
+
+def look_with_seed(seed: str, *, runs: bool = True, **record: object) -> t.Any:
+    node = {"is_ours": True, "running": runs, "options": {"GossipSeed": ["192.168.1.12:2113", f"{seed}:2113"]}}
+    return {"es1": {"deployed": {"nodes": [node], "managers": [], **record}}}
+
+
+@pytest.mark.parametrize(
+    ("looks", "lost", "codes"),
+    [
+        pytest.param(look_with_seed("192.168.1.19"), "es3", ["may-return"], id="its name has a new address"),
+        pytest.param(look_with_seed("192.168.1.19"), "192.168.1.91", ["may-return"], id="mistyped"),
+        pytest.param(look_with_seed("192.168.1.19"), "192.168.1.19", [], id="declared"),
+        pytest.param(look_with_seed("192.168.1.13"), "es3", [], id="the same address"),
+        pytest.param(look_with_seed("192.168.1.19", shut_out=["192.168.1.19"]), "es3", [], id="replaced earlier"),
+        pytest.param(look_with_seed("192.168.1.19", runs=False), "es3", [], id="the seed of a stopped node"),
+        pytest.param(look_with_seed("es3.example.org"), "es3", [], id="a name may be that of a planned host"),
+    ],
+)
+def test_a_lost_node_that_gossip_has_forgotten_is_known_from_the_seeds(
+    looks: t.Any, lost: str, codes: list[str]
+) -> None:
+    facts = gossip(away="es3")
+    facts["members"][2:] = [{**facts["members"][2], "instance_id": None}]
+    assert list_codes(scaling.check_scaling(THREE, facts, seen(3, 3, 0), lost=lost, looks=looks)) == codes
+
+
+@pytest.mark.parametrize(
+    ("has_data", "has_quorum", "codes"),
+    [
+        ((True, True, False), True, ["may-return"]),
+        ((True, True, False), False, ["may-return"]),
+        ((True, None, False), True, ["may-return"]),
+        ((True, False, False), False, []),
+    ],
+)
+def test_site_does_not_advise_replace_after_the_loss_of_a_majority(
+    has_data: tuple[bool | None, ...], has_quorum: bool, codes: list[str]
+) -> None:
+    nodes = {
+        f"{host}/database": {"running": has is not False, "cluster_size": 3, "has_data": has}
+        for host, has in zip(HOSTS, has_data)
+    }
+    facts = {**gossip(), "has_quorum": has_quorum}
+    assert list_codes(scaling.check_successors(THREE, facts, nodes, look_with_seed("192.168.1.19"))) == codes
 
 
 def without(*lost):
