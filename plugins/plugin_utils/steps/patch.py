@@ -8,9 +8,12 @@ import typing as t
 from dataclasses import replace
 
 from ...module_utils.common.errors import DistributionError, Playbook
+from ...module_utils.config.state_types import get_host_state
+from ...module_utils.deploy.deployed.other_clusters import check_reboots
 from ...module_utils.deploy.software import host_updates
 from ...module_utils.deploy.software.host_updates import HostUpdates
 from ...module_utils.host.coordination import Notes, Result
+from ..common.action import TaskFailure
 from ..common.playbook_options import read_given
 from ..common.remote import notes
 from ..deploy.hooks import read_names, read_settings
@@ -36,6 +39,8 @@ def plan(task: Task) -> StepResult:
 
 def stop(task: Task) -> StepResult:
     """Stop the services once it is known that the updates can begin. ``files``: the operator's own updates."""
+    if shared := list(check_reboots({task.host: get_host_state(task.variables)})):
+        raise TaskFailure.of([problem.facts() for problem in shared])
     files = hooks.load_for_turn(task, ["patch"])["patch"] if read_names(task, "patch") else []
     if not files:
         _update(task, check=True)

@@ -69,7 +69,8 @@ argument_specs:
       stop_cluster: *stop_cluster
   patch:
     short_description: Install the updates of one host while its services are stopped
-    description: Reboots the host if necessary. Use it in a play with C(serial=1), after the role P(eventstore.cluster.preflight#role).
+    description: Reboots the host if necessary. Use it in a play with C(serial=1), after the role P(eventstore.cluster.preflight#role). Of the hooks of
+      C(eventstore_turn), it runs only C(patch).
     options:
       stop_cluster: *stop_cluster
   remove:

@@ -15,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.host_updates import HostUpdates
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.patches import Updates
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.step import Task
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service import schedule
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import hooks, patch
@@ -75,6 +76,13 @@ def test_the_stop_holds_the_nodes_and_needs_all_others(system: mock.Mock) -> Non
     call = system.run_step.call_args.args[1]
     assert (call["state"], call["redefine"], call["reset_connections"]) == ("stopped", [], False)
     assert (call["cluster"]["hold"], call["cluster"]["maintenance"], call["cluster"]["override"]) == ("patch", True, "")
+
+
+def test_a_host_with_a_node_of_another_cluster_is_not_stopped_by_the_entry_point(system: mock.Mock) -> None:
+    other = {"running": True, "is_ours": False, "service": "es-billing-database"}
+    with pytest.raises(TaskFailure, match="shared-machine"):
+        patch.stop(make(preflight_look={"deployed": {"nodes": [other]}}))
+    assert list_changes(system) == ""
 
 
 def test_nothing_is_stopped_if_no_update_could_be_fetched(system: mock.Mock) -> None:
