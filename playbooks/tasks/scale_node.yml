@@ -8,8 +8,10 @@
 - name: Start, restart or remove the node
   ansible.builtin.include_role:
     name: eventstore.cluster.services
-    tasks_from: turn.yml
+    tasks_from: take_turn.yml
   vars:
+    services_decides: turn.begin
+    services_work: service.yml
     preflight_plan: "{{ hostvars[inventory_hostname].preflight_plan | combine(scale_step.turn.running) }}"
     services_state: "{{ scale_step.turn.state }}"
     services_only: "{{ scale_step.turn.services }}"

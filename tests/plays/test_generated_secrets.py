@@ -34,7 +34,7 @@ ENTRY_POINTS = """
   roles: [eventstore.cluster.distribution]
   tasks:
     - ansible.builtin.import_role: {name: eventstore.cluster.services, tasks_from: write}
-    - ansible.builtin.import_role: {name: eventstore.cluster.services, tasks_from: state}
+    - ansible.builtin.import_role: {name: eventstore.cluster.services, tasks_from: "{{ entry }}"}
 """
 
 
@@ -111,11 +111,16 @@ def test_the_defaults_give_a_closed_cluster(project: Project, version: str, ip: 
     assert "pending" not in said
 
 
-def test_a_cluster_that_is_written_and_then_started_is_closed_too(project: Project) -> None:
-    ip = "127.0.2.14"
+@pytest.mark.parametrize(
+    ("entry", "state", "ip"), [("state", "restarted", "127.0.2.14"), ("turn", "started", "127.0.2.16")]
+)
+def test_a_cluster_that_is_written_and_then_started_is_closed_too(
+    project: Project, entry: str, state: str, ip: str
+) -> None:
     project.add("eventstore", [ip], "3.4.0", eventstore_cluster_mode="nodes")
     (project.folder / "own.yml").write_text(ENTRY_POINTS)
-    login = project.read_login(project.run("ansible-playbook", "own.yml", "-i", "hosts.yml"))
+    given = json.dumps({"entry": entry, "services_state": state})
+    login = project.read_login(project.run("ansible-playbook", "own.yml", "-i", "hosts.yml", "-e", given))
     assert project.log_in(ip, login, "admin:changeit", "ops:changeit", scheme="http") == [200, 401, 401]
     assert append(f"{ip}:2113", str(uuid.uuid4())) == 401
 

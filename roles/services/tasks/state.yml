@@ -10,9 +10,5 @@
   vars:
     services_redefine: "{{ ['environment'] if services_state == 'restarted' else [] }}"
 
-# An include, for the same reason as in plan.yml.
-- name: Set the passwords and users of a new cluster, if it has quorum
-  ansible.builtin.include_tasks: access.yml
-  vars:
-    __services_only_first: true
-  when: services_state == 'started'
+- name: Finish the creation of a new cluster
+  ansible.builtin.import_tasks: first_access.yml

@@ -5,3 +5,6 @@
   vars:
     services_decides: turn.begin
     services_work: service.yml
+
+- name: Finish the creation of a new cluster
+  ansible.builtin.import_tasks: first_access.yml
