@@ -17,6 +17,7 @@ from ...module_utils.common.http import names
 from ...module_utils.config.certificates.sets import is_accepted
 from ...module_utils.config.state_types import Fence, HostStates, get_host_state
 from ...module_utils.deploy.fence import choosing, firewall, host_work, keeping, record, replaced, report
+from ...module_utils.deploy.plan.host_addresses import list_machine_addresses
 from ...module_utils.deploy.plan.services import build_service_entries
 from ...module_utils.recovery.jobs.settings import find_certificate_files
 from ..common.playbook_options import read_given
@@ -136,7 +137,7 @@ def _require_opened(task: Task, fence: Fence | None) -> None:
         return
     own = looks.get(task.host, {})
     former = record.get_own_fence(own)
-    others = [choosing.list_machine_addresses(task.plan, host) for host in looks if host != task.host]
+    others = [list_machine_addresses(task.plan, host) for host in looks if host != task.host]
     others += [found for host, found in former["against"].items() if host in looks] if former else []
     counts = _count_rules(task, [address for addresses in others for address in addresses])
     blocked = [address for address, count in counts.items() if count]

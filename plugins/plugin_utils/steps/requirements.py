@@ -18,6 +18,7 @@ from ...module_utils.deploy.checks import certificate_files
 from ...module_utils.deploy.checks.all_machines import advise_to_stop_first
 from ...module_utils.deploy.deployed.changes import check_pending_changes
 from ...module_utils.deploy.deployed.following import follow_record
+from ...module_utils.deploy.fence import replaced
 from ...module_utils.deploy.fence.keeping import check_fence
 from ...module_utils.deploy.plan import in_use, scaling, waits
 from ...module_utils.deploy.plan.lost import list_lost
@@ -235,11 +236,9 @@ def _give_up_voters(task: Task, purpose: Purpose, gossip: GossipFacts) -> list[s
     is_confirmed = purpose.new_cluster == plan["cluster_name"] and not purpose.only_version
     if not (is_confirmed and scaling.is_majority_lost(plan, gossip, identity.index_seen_nodes(looks))):
         return []
-    if absent := scaling.list_absent_voters(plan, gossip, looks):
-        task.warn(
-            f"The former voters at {', '.join(absent)} must never run again. Under systemd, the nodes deny all "
-            "traffic with these addresses, so do not give them to clients"
-        )
+    absent = scaling.list_absent_voters(plan, gossip, looks, with_stopped=True)
+    for warning in replaced.warn_of_given_up(plan, absent):
+        task.warn(warning)
     return absent
 
 

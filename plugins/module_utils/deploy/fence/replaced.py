@@ -14,9 +14,9 @@ from ...common.endpoint import is_ip
 from ...common.errors import Playbook, Problem, Remedy
 from ...config.plan_types import list_voting_nodes
 from ...service.stopping import surplus
+from ..plan.host_addresses import list_machine_addresses
 from ..plan.lost import list_lost
 from ..plan.scaling import find_unplanned_voters
-from .choosing import list_machine_addresses
 
 if t.TYPE_CHECKING:
     from ...cluster.gossip.types import GossipFacts
@@ -59,6 +59,21 @@ def warn_of_names(plan: Plan, lost: t.Sequence[str]) -> list[str]:
     text = f"{', '.join(unknown)} could vote again after a boot, because the nodes can shut out only an IP address"
     again = Playbook("replace", {"lost": ",".join([*lost, "ADDRESS"])})
     return [f"{text}. {Remedy('To shut it out, with the ADDRESS that the host had', again)}"]
+
+
+def warn_of_given_up(plan: Plan, absent: t.Sequence[str]) -> list[str]:
+    """Say what keeps a lost majority from voting again. ``absent``: as far as its addresses are known."""
+    warnings = []
+    if banned := ", ".join(filter(is_ip, absent)):
+        warnings.append(
+            f"The lost hosts must never run again. Under systemd, the nodes deny all traffic with {banned}, so do not "
+            "give these addresses to clients"
+        )
+    if not all(map(is_ip, absent)) or (plan["dns"] and not absent):  # DNS discovery leaves no seeds to read
+        text = "Lost hosts could vote again after a boot, unless the new hosts have their IP addresses"
+        ban = Playbook("replace", {"lost": ",".join([*absent, "ADDRESS"])})
+        warnings.append(f"{text}. {Remedy('To shut them out once there is a quorum, with each ADDRESS', ban)}")
+    return warnings
 
 
 def check_return(plan: Plan, looks: HostStates, gossip: GossipFacts) -> Problem | None:

@@ -17,7 +17,7 @@ from ...common.endpoint import Endpoint, is_ip
 from ...common.errors import Playbook, Problem, Remedy
 from ...config import addresses
 from ...config.plan_types import MachinePlan, Plan, list_machine_servers, read_service_name
-from ..fence.choosing import list_machine_addresses
+from ..plan.host_addresses import list_machine_addresses
 from ..plan.lost import list_lost
 from .table import Table, normalise
 

@@ -353,6 +353,24 @@ def test_a_lost_node_that_gossip_has_forgotten_is_known_from_the_seeds(
     assert list_codes(scaling.check_scaling(THREE, facts, seen(3, 3, 0), lost=lost, looks=looks)) == codes
 
 
+def test_the_translated_address_of_a_planned_host_is_no_former_seed() -> None:
+    machines = {
+        host: {
+            "eventstore_version": "21.10.11",
+            "eventstore_int_ip": f"192.168.1.1{host[-1]}",
+            "eventstore_advertise_host": f"10.9.0.{host[-1]}",
+            "eventstore_database_options": {"AdvertiseHostToClientAs": f"{host}.example.com"},
+        }
+        for host in HOSTS[:3]
+    }
+    assert scaling.list_absent_voters(plan(machines), gossip(), look_with_seed("10.9.0.3")) == []
+
+
+def test_after_the_loss_of_a_majority_the_seeds_of_a_stopped_survivor_count() -> None:
+    looks = look_with_seed("192.168.1.19", runs=False)
+    assert scaling.list_absent_voters(THREE, gossip(), looks, with_stopped=True) == ["192.168.1.19"]
+
+
 @pytest.mark.parametrize(
     ("has_data", "has_quorum", "codes"),
     [
