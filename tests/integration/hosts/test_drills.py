@@ -18,7 +18,7 @@ DRILLS = {
     "One host lost its data": "lose how=data",
     "One host lost its root disk, but not its data": "lose how=root-disk",
     "All hosts lost their root disks, but not their data": "lose how=root-disks",
-    "One host is lost, and its replacement has the same name": "replace",
+    "One host is lost, and its replacement has the same name and address": "replace",
     "One host is lost and not yet replaced, and the others are stopped": "lose how=for-now",
     "One host is lost during a rolling upgrade": "lose how=in-upgrade",
     "Two of three hosts are lost": "lose how=majority",
