@@ -366,6 +366,23 @@ def test_the_translated_address_of_a_planned_host_is_no_former_seed() -> None:
     assert scaling.list_absent_voters(plan(machines), gossip(), look_with_seed("10.9.0.3")) == []
 
 
+@pytest.mark.parametrize("facts", [{"is_ours": False}, {"options": None}], ids=["another cluster", "unreadable"])
+def test_only_the_known_seeds_of_this_cluster_count(facts: dict[str, object]) -> None:
+    looks = look_with_seed("192.168.1.19")
+    looks["es1"]["deployed"]["nodes"][0].update(facts)
+    assert scaling.list_absent_voters(THREE, gossip(), looks) == []
+
+
+def test_the_translated_address_of_a_host_that_leaves_is_no_former_seed() -> None:
+    leaving = {**THREE["hosts"]["es3"], "nodes": [], "leaving": True, "advertise_host": "10.9.0.4"}
+    made = {**THREE, "hosts": {**THREE["hosts"], "es4": leaving}}
+    assert scaling.list_absent_voters(made, gossip(), look_with_seed("10.9.0.4")) == []
+
+
+def test_a_cluster_without_any_data_has_lost_no_majority() -> None:
+    assert not scaling.is_majority_lost(THREE, gossip(master=""), seen(0, 0, 0))
+
+
 def test_after_the_loss_of_a_majority_the_seeds_of_a_stopped_survivor_count() -> None:
     looks = look_with_seed("192.168.1.19", runs=False)
     assert scaling.list_absent_voters(THREE, gossip(), looks, with_stopped=True) == ["192.168.1.19"]

@@ -556,6 +556,16 @@ def test_a_boot_adds_no_voter_that_runs_or_is_held(monkeypatch: pytest.MonkeyPat
     assert start_unseen(monkeypatch, replace(NEW, **facts), Survey({"a": True}, "c"), ALL_DOWN, enables=True) == ""
 
 
+@pytest.mark.parametrize("order", [1, -1])
+def test_one_new_voter_of_a_manager_is_enough_to_check_its_boot(order: int) -> None:
+    nodes = [NEW, replace(NEW, place=place("10.0.0.2"), runs=True)][::order]
+    files = MagicMock(keeps_down=True, look=lambda _occasion: nodes)
+    files.find_peers.return_value = None
+    options = {"service": "es", "version": "4.1.4", "is_manager": True, "start_empty": False, "check_mode": False}
+    with pytest.raises(ServiceError, match="cannot be enabled"):
+        Admission(files, None, survey=Survey({"a": None}, "c"), **options).decide_boot()
+
+
 @pytest.mark.parametrize(("has_data", "is_advised"), [(True, True), (None, False)])
 def test_an_own_play_is_told_how_to_copy_the_only_data(has_data: bool | None, is_advised: bool) -> None:
     case = make_case(NEW, cluster=None, survey=Survey({"a": False, "b": has_data}, "c"))
