@@ -75,7 +75,7 @@ class Recovery(real_server.OnMachines):
         self.play("playbooks/site.yml")
 
     def write_events(self) -> Writer:
-        with Writer(self.nodes, trusting(self.folder / self.certificates), pause_s=0, keep_alive=True) as writer:
+        with Writer(self.nodes, trusting(self.folder / self.certificates), pause_s=0) as writer:
             count = wait_until(
                 lambda: len(writer.acknowledged), lambda count: count >= EVENTS, timeout_s=PATIENCE_S
             ).last

@@ -45,7 +45,7 @@
 
     - name: Append events, and watch every node, all the time
       ansible.builtin.shell: |
-        python3 -m tests.support.watcher {{ owner_folder }}/watched.json --append --keep-alive \
+        python3 -m tests.support.watcher {{ owner_folder }}/watched.json --append \
           {{ '--ca ' ~ owner_folder ~ '/orders-certificates/ca' if owner_cluster.packaged_tls else '' }} \
           {{ owner_addresses | product([':2113']) | map('join') | join(' ') }} </dev/null >/dev/null 2>&1 &
         echo $!

@@ -22,6 +22,7 @@ import uuid
 from pathlib import Path
 
 SAMPLE_S = 0.05
+CONNECTION_LIFE_S = 1.0
 PAGE = 500  # events
 _ADMIN = {"Authorization": f"Basic {base64.b64encode(b'admin:changeit').decode()}"}
 IN_SYNC = ("master", "slave", "leader", "follower")
@@ -35,14 +36,9 @@ class Watcher:
     """
 
     def __init__(
-        self,
-        addresses: t.Sequence[str],
-        tls: ssl.SSLContext | None = None,
-        pause_s: float = SAMPLE_S,
-        *,
-        keep_alive: bool = False,
+        self, addresses: t.Sequence[str], tls: ssl.SSLContext | None = None, pause_s: float = SAMPLE_S
     ) -> None:
-        self._client = _Client(addresses, tls, 2, keep_alive=keep_alive)
+        self._client = _Client(addresses, tls, 2)
         self._pause_s = pause_s
         self.outages: list[tuple[str, float, float]] = []  # address, from, to
         self._down: dict[str, float] = {}
@@ -94,26 +90,26 @@ def _connect(address: str, tls: ssl.SSLContext | None, timeout_s: float = 5) -> 
 
 
 class _Client:
-    """Connects anew for each request, or with ``keep_alive`` only after an error.
+    """Connects anew after an error, and every second.
 
-    TLS handshakes take half a core, but only they show that a node's renewed certificate is trusted.
+    Only a TLS handshake shows that a node's renewed certificate is trusted, but one for each request takes half a core.
     """
 
-    def __init__(
-        self, addresses: t.Sequence[str], tls: ssl.SSLContext | None, timeout_s: float, *, keep_alive: bool
-    ) -> None:
+    def __init__(self, addresses: t.Sequence[str], tls: ssl.SSLContext | None, timeout_s: float) -> None:
         self._connections = {address: _connect(address, tls, timeout_s) for address in addresses}
-        self._keep_alive = keep_alive
+        self._opened_at = dict.fromkeys(addresses, 0.0)
 
     def request(self, address: str, method: str, path: str, **options: t.Any) -> tuple[int, bytes]:
         connection = self._connections[address]
+        if time.monotonic() - self._opened_at[address] > CONNECTION_LIFE_S:
+            connection.close()
+            self._opened_at[address] = time.monotonic()
         with contextlib.ExitStack() as closing:
             closing.callback(connection.close)  # the next request opens it again
             connection.request(method, path, **options)
             response = connection.getresponse()
             body = response.read()
-            if self._keep_alive:
-                closing.pop_all()
+            closing.pop_all()
             return response.status, body
 
     def close(self) -> None:
@@ -138,15 +134,8 @@ class Writer:
     ``tls``: for nodes with certificates. Nodes that want a user get admin with the password of every new cluster.
     """
 
-    def __init__(
-        self,
-        addresses: t.Sequence[str],
-        tls: ssl.SSLContext | None = None,
-        pause_s: float = 0.02,
-        *,
-        keep_alive: bool = False,
-    ) -> None:
-        self._client = _Client(addresses, tls, 5, keep_alive=keep_alive)
+    def __init__(self, addresses: t.Sequence[str], tls: ssl.SSLContext | None = None, pause_s: float = 0.02) -> None:
+        self._client = _Client(addresses, tls, 5)
         self._addresses = list(addresses)
         self._pause_s = pause_s
         self._tls = tls
@@ -235,12 +224,11 @@ def main() -> None:
     parser.add_argument("output", type=Path)
     parser.add_argument("--ca", type=Path, help="folder of the CAs that are trusted")
     parser.add_argument("--append", action="store_true", help="append events, and look in the end which are lost")
-    parser.add_argument("--keep-alive", action="store_true", help="reuse connections, unless they break")
     parser.add_argument("nodes", nargs="+", metavar="IP:PORT")
     options = parser.parse_args()
     tls = trusting(options.ca) if options.ca else None
-    writer = Writer(options.nodes, tls, keep_alive=options.keep_alive)
-    watcher = Watcher(options.nodes, tls, keep_alive=options.keep_alive)
+    writer = Writer(options.nodes, tls)
+    watcher = Watcher(options.nodes, tls)
     with writer if options.append else contextlib.nullcontext(), watcher:
         signal.sigwait([signal.SIGTERM])
     outages = [{"node": node, "seconds": round(until - since, 1)} for node, since, until in watcher.outages]

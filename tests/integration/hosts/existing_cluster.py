@@ -159,8 +159,8 @@ class Cluster:
         if tls:
             tls.check_hostname = False
         files, starts = self.list_files(), self.list_starts()
-        writer = Writer(self.nodes, tls, pause_s=0.2, keep_alive=True)
-        with writer, Watcher(self.nodes, tls, pause_s=0.2, keep_alive=True) as watcher:
+        writer = Writer(self.nodes, tls, pause_s=0.2)
+        with writer, Watcher(self.nodes, tls, pause_s=0.2) as watcher:
             yield
         assert watcher.worst == 1
         assert starts.isdisjoint(self.list_starts())

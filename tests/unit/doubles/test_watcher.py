@@ -28,14 +28,17 @@ def answer(connection: socket.socket) -> bool:
     return True
 
 
-@pytest.mark.parametrize("keep_alive", [False, True])
-def test_a_restart_is_seen_with_new_and_with_reused_connections(keep_alive: bool) -> None:
+@pytest.mark.parametrize(("life_s", "is_reused"), [(0, False), (600, True)])
+def test_a_restart_is_seen_with_new_and_with_reused_connections(
+    monkeypatch: pytest.MonkeyPatch, life_s: float, is_reused: bool
+) -> None:
+    monkeypatch.setattr("tests.support.watcher.CONNECTION_LIFE_S", life_s)
     node = socket.create_server(("127.0.0.1", 0))
     host, port = node.getsockname()
-    with Watcher([f"{host}:{port}"], keep_alive=keep_alive) as watcher:
+    with Watcher([f"{host}:{port}"]) as watcher:
         with node, node.accept()[0] as connection:
             assert answer(connection)
-            assert answer(connection) == keep_alive
+            assert answer(connection) == is_reused
             assert not watcher.is_down()
         wait_for(watcher.is_down, 30)
         with socket.create_server((host, port)) as restarted:
