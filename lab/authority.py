@@ -17,6 +17,17 @@ if t.TYPE_CHECKING:
     from pathlib import Path
 
 DAYS = 365
+SIGNS_CERTIFICATES = x509.KeyUsage(
+    digital_signature=False,
+    content_commitment=False,
+    key_encipherment=False,
+    data_encipherment=False,
+    key_agreement=False,
+    key_cert_sign=True,
+    crl_sign=True,
+    encipher_only=False,
+    decipher_only=False,
+)
 
 
 def ensure(directory: Path) -> bool:
@@ -36,6 +47,9 @@ def ensure(directory: Path) -> bool:
         .not_valid_before(now - timedelta(days=1))
         .not_valid_after(now + timedelta(days=DAYS))
         .add_extension(x509.BasicConstraints(ca=True, path_length=None), critical=True)
+        # Clients on Python 3.13 and later reject a CA without these two.
+        .add_extension(SIGNS_CERTIFICATES, critical=True)
+        .add_extension(x509.SubjectKeyIdentifier.from_public_key(made.public_key()), critical=False)
         .sign(made, hashes.SHA256())
     )
     kind, plain = serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
