@@ -9,6 +9,7 @@ import gc
 import os
 import re
 import socket
+import sys
 import typing as t
 from unittest import mock
 
@@ -49,6 +50,13 @@ def _only_loopback() -> t.Iterator[None]:
     with mock.patch.object(socket.socket, "connect", connect_locally):
         yield
     assert not outside, f"expected only connections to loopback, but the test tried {outside}"
+
+
+@pytest.fixture(autouse=True)
+def _no_earlier_secrets() -> None:
+    """Make Ansible forget the passwords of earlier tests: from 2.22 on, it masks them in all that a process prints."""
+    if secrets := sys.modules.get("ansible.module_utils.secrets"):
+        secrets._secret_masker.__init__()
 
 
 @pytest.fixture(autouse=True)
