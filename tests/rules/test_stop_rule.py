@@ -23,6 +23,7 @@ SPELLINGS = {
     },
     "reboot": {
         r"\"(?:ansible\.builtin\.|win_)reboot\"|(?:builtin\.|win_)reboot:": "ansible.builtin.reboot:",
+        r"\bREBOOT\(": "modules.REBOOT({}).run(task)",
         r"systemctl.{1,4}reboot|\bshutdown\W{1,4}[-/]r\b": "shutdown -r now",
     },
     "skip": {
@@ -62,6 +63,7 @@ ALLOWED: dict[str, dict[str, tuple[int, str]]] = {
         "es_manager/supervisor.py": (7, "its own stop; a node that has given up, hangs, or is no longer listed"),
     },
     "reboot": {
+        "plugins/plugin_utils/common/modules.py": (1, "only names the module"),
         "plugins/plugin_utils/steps/patch.py": (1, "right after es_service has asked again (Unstopped.keep_down)"),
         f"{WINDOWS}/patches.py": (1, "the same, through steps/patch.py"),
     },

@@ -29,7 +29,7 @@ class HandOverReport(t.TypedDict):
     needs_password: bool
 
 
-class _AnyResult(t.TypedDict, total=False):
+class AnyResult(t.TypedDict, total=False):
     """The keys of Ansible itself, and those of any error of the collection."""
 
     changed: bool
@@ -42,7 +42,7 @@ class _AnyResult(t.TypedDict, total=False):
     remedies: list[RemedyFacts]
 
 
-class ServiceResult(_AnyResult, total=False):
+class ServiceResult(AnyResult, total=False):
     """The result of a task, or of its rehearsal. A failure has few of these keys."""
 
     status: str
@@ -67,7 +67,17 @@ class ServiceResult(_AnyResult, total=False):
     is_outside: bool
 
 
-class DiscoveryResult(_AnyResult, total=False):
+class NamedResult(ServiceResult):
+    item: str  # the name of the service
+
+
+class ServicesResult(AnyResult, total=False):
+    """The variable ``services_results``."""
+
+    results: list[NamedResult]
+
+
+class DiscoveryResult(AnyResult, total=False):
     """The result of the step ``discover``. It has no ``cluster`` if the task defines its service."""
 
     kind: str

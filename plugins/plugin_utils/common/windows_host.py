@@ -25,7 +25,7 @@ from ...module_utils.common.wait import wait_until
 from ...module_utils.host.windows import answers, foreign, script
 
 if t.TYPE_CHECKING:
-    from .ansible_internals import Base
+    from .ansible_internals import Base, Output
 
 FILE, DIRECTORY, ABSENT = "FILE", "DIRECTORY", "ABSENT"
 _SHOWN = 2000
@@ -327,7 +327,7 @@ class WindowsHost:
         self._count_command()
         before = time.time()
         with self._hide_output():
-            answer: dict[str, t.Any] = self.action.run_command(command, sudoable=False)
+            answer = self.action.run_command(command, sudoable=False)
         self.asked = (before, time.time())
         meter.note_progress()
         printed = answers.split_outputs(answer["stdout"], len(parts), steps)
@@ -382,8 +382,7 @@ def format_command_line(program: str, *arguments: str) -> str:
     )
 
 
-def _describe_output(answer: dict[str, t.Any]) -> str:
-    texts = [
-        f"{name} {answer[name].strip()[:_SHOWN]!r}" for name in ("stdout", "stderr") if answer.get(name, "").strip()
-    ]
+def _describe_output(answer: Output) -> str:
+    streams = {"stdout": answer["stdout"].strip(), "stderr": answer.get("stderr", "").strip()}
+    texts = [f"{name} {text[:_SHOWN]!r}" for name, text in streams.items() if text]
     return ", ".join([f"exit code {answer['rc']}", *(texts or ["no output"])])

@@ -18,10 +18,11 @@ from ...module_utils.deploy.plan import waits
 from ...module_utils.deploy.plan.lost import list_lost
 from ...module_utils.deploy.reports.down_node_advice import add_restart_advice
 from ..common import findings
-from ..common.action import Action, Result
+from ..common.action import Action
+from ..common.modules import GOSSIP_FACTS, GossipOptions, GossipResult
 
 
-def await_hosts(action: Action, asked: Result, hosts: t.Collection[str]) -> Result:
+def await_hosts(action: Action, asked: GossipOptions, hosts: t.Collection[str]) -> GossipResult:
     """Run es_gossip_facts so that it waits only for a quorum and the nodes of ``hosts``."""
 
     def make(**given: object) -> ActionBase:
@@ -29,11 +30,11 @@ def await_hosts(action: Action, asked: Result, hosts: t.Collection[str]) -> Resu
         vars(made)["awaited"] = hosts  # no option of the module
         return made
 
-    return action.run_step("es_gossip_facts", {**asked, "until": "steady"}, make=make)
+    return GOSSIP_FACTS({**asked, "until": "steady"}).run(action, make=make)
 
 
-def wait(action: Action, asked: Result, stopping: t.Sequence[str] | None) -> Result:
-    """Return the result of es_gossip_facts, with ``excused``: the hosts that are left as they are until their turn.
+def wait(action: Action, asked: GossipOptions, stopping: t.Sequence[str] | None) -> GossipResult:
+    """Return the result of es_gossip_facts, with ``excused``.
 
     ``stopping``: the hosts that the play is about to stop; None after its work.
     """

@@ -16,7 +16,8 @@ from ...module_utils.deploy.reports import new_host_diff
 from ...module_utils.deploy.reports.new_host_diff import Subject
 from ...module_utils.host.coordination import ModuleFailed, Notes
 from ..common import host_calls
-from ..common.action import Action, Arguments, Result, TaskFailure
+from ..common.action import Action, Result, TaskFailure
+from ..common.modules import Call, ResultT, require_success
 from ..common.remote import notes
 from ..common.terminal import name_callback
 from ..service.service_calls import combine
@@ -42,13 +43,12 @@ class Work:
     def has_changes(self) -> bool:
         return bool(self._changes)
 
-    def run(self, subject: Subject, module: str, arguments: Arguments) -> Result:
-        """Run a module without the arguments that are None; raise ModuleFailed if it fails."""
-        given = {option: value for option, value in arguments.items() if value is not None}
-        result = require_success(self.action.run_step(module, given, check=self.check))
-        self.add(subject, result, module)
-        if module in _UNSYNCED and result.get("changed") and not self.check:
-            host_calls.call(self.action, host_files.sync, given[_UNSYNCED[module]])
+    def run(self, subject: Subject, call: Call[ResultT]) -> ResultT:
+        """Run a module; raise ModuleFailed if it fails."""
+        result = require_success(call.run(self.action, check=self.check))
+        self.add(subject, result, call.module)
+        if call.module in _UNSYNCED and result.get("changed") and not self.check:
+            host_calls.call(self.action, host_files.sync, call.options[_UNSYNCED[call.module]])
         return result
 
     def put(self, subject: Subject, *files: host_files.File) -> None:
@@ -107,12 +107,6 @@ def describe_failure(error: ModuleFailed | TaskFailure | EventStoreError) -> Res
         known = {name: value for name, value in error.result.items() if name in ("codes", "remedies")}
         return {**known, "failed": True, "msg": error.text}
     return {"failed": True, **error.facts()}
-
-
-def require_success(result: t.Mapping[str, t.Any]) -> Result:
-    if result.get("failed") or result.get("unreachable"):
-        raise ModuleFailed(dict(result))
-    return dict(result)
 
 
 def is_site(action: Action) -> bool:

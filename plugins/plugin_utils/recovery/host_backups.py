@@ -9,9 +9,9 @@ import typing as t
 
 from ...module_utils.cluster.gossip.types import GossipFacts, get_gossip
 from ...module_utils.common.errors import HostError
-from ...module_utils.host.coordination import ModuleFailed
 from ...module_utils.recovery.backup import store
 from ...module_utils.recovery.repository import settings
+from ..common import modules
 from ..common.inventory_variables import Reader
 from ..common.playbook_options import read_given
 from ..deploy.host_variables import read_cluster
@@ -61,10 +61,8 @@ def list_hosts_with(task: Task, variable: str, hosts: t.Iterable[str]) -> list[s
 
 def ask_cluster(task: Task, *, await_election: bool = False) -> GossipFacts:
     """Return the state of the cluster, or raise ModuleFailed."""
-    result = task.run_step("es_gossip_facts", {"cluster": task.plan["cluster"], "await_election": await_election})
-    if result.get("failed"):
-        raise ModuleFailed(result)
-    return get_gossip(result)
+    result = modules.GOSSIP_FACTS({"cluster": task.plan["cluster"], "await_election": await_election}).run(task)
+    return get_gossip(modules.require_success(result))
 
 
 def expand_here(path: str) -> str:

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 
 from ...module_utils.common.errors import ConfigError
 from ...module_utils.deploy.plan.services import build_service_arguments, build_service_entries
+from ...module_utils.deploy.upgrade.turns import REGISTERED
 from ...module_utils.host.coordination import ModuleFailed
 from ...module_utils.service.providers import keep_installed
 from ..common.action import TaskFailure
@@ -20,6 +21,8 @@ from ..common.playbook_options import read_given
 
 if t.TYPE_CHECKING:
     from ...module_utils.config.plan_types import Plan
+    from ...module_utils.deploy.plan.services import ServiceCall
+    from ...module_utils.service.result_types import ServicesResult
     from ..common.action import Action, Arguments, Result
 
 State = t.Literal["started", "stopped", "restarted", "reloaded", "installed", "absent"]
@@ -75,7 +78,7 @@ def read_consent(variables: t.Mapping[str, t.Any], templar: t.Any) -> Consent:
     )
 
 
-def build_calls(plan: Plan, host: str, intent: Intent, consent: Consent) -> list[Arguments]:
+def build_calls(plan: Plan, host: str, intent: Intent, consent: Consent) -> list[ServiceCall]:
     """Return the arguments of es_service for each service that the intent is about. They can hold secrets."""
     common = {
         "state": intent.state,
@@ -141,13 +144,13 @@ def _describe_upgrade(previous: Plan, plan: Plan, host: str, name: str) -> Argum
     }
 
 
-def bring(action: Action, intent: Intent, *, plan: Plan | None = None, is_trial: bool = False) -> Result:
+def bring(action: Action, intent: Intent, *, plan: Plan | None = None, is_trial: bool = False) -> ServicesResult:
     """Bring the services of the action's host to a state, as ``make_calls`` describes."""
     consent = read_consent(action.variables, action._templar)
     return make_calls(action, build_calls(plan or action.plan, action.host, intent, consent), is_trial=is_trial)
 
 
-def make_calls(action: Action, calls: t.Sequence[Arguments], *, is_trial: bool = False) -> Result:
+def make_calls(action: Action, calls: t.Sequence[ServiceCall], *, is_trial: bool = False) -> ServicesResult:
     """Run es_service for each service, also after one has failed. Raise ModuleFailed at the end if any has.
 
     The result has the form of ``services_results``: in ``results``, that of each service, with its name as ``item``.
@@ -161,14 +164,12 @@ def make_calls(action: Action, calls: t.Sequence[Arguments], *, is_trial: bool =
     if failures:
         brief = [{key: result[key] for key in _OF_SUMMARY if key in result} for result in results]
         raise ModuleFailed({**_combine_failures(failures), **combined, "results": brief})
-    return {**combined, "results": results}
+    return t.cast("ServicesResult", {**combined, "results": results})
 
 
-def require_success(result: Result) -> Result:
-    """Return the result of a module, or raise ModuleFailed."""
-    if result.get("failed") or result.get("unreachable"):
-        raise ModuleFailed(result)
-    return result
+def get_registered(variables: t.Mapping[str, t.Any]) -> ServicesResult:
+    """Return ``services_results`` from the variables of a host; empty if no task has registered it."""
+    return t.cast("ServicesResult", variables.get(REGISTERED) or {})
 
 
 def combine(results: t.Sequence[t.Mapping[str, t.Any]]) -> Result:
@@ -183,7 +184,7 @@ def combine(results: t.Sequence[t.Mapping[str, t.Any]]) -> Result:
     return combined
 
 
-def _make_call(action: Action, call: Arguments, *, is_trial: bool) -> Result:
+def _make_call(action: Action, call: ServiceCall, *, is_trial: bool) -> Result:
     try:
         result = action.run_step("es_service", call, check=is_trial)
     except TaskFailure as failure:  # a refusal on the controller

@@ -21,6 +21,7 @@ from ...module_utils.deploy.deployed.following import follow_record
 from ...module_utils.host.coordination import ModuleFailed, Note
 from ...module_utils.recovery.backup import source_node, source_reasons
 from ...module_utils.recovery.repository import settings, sources
+from ..common import modules
 from ..common.inventory_variables import Reader
 from ..common.playbook_options import read_given
 from ..common.remote import notes
@@ -28,7 +29,6 @@ from ..common.terminal import show
 from ..recovery import host_backups
 
 if t.TYPE_CHECKING:
-    from ..common.action import Arguments
     from ..common.step import StepResult, Task
 
 
@@ -88,7 +88,7 @@ def copy(task: Task, *, event: str) -> StepResult:
     task.plan = follow_record(task.plan, look, "scavenge" if _is_for_scavenge(task) else "backup")
     gives_way, is_corrupt = attempt.must_continue, False  # if es_backup raises an error
     try:
-        result = task.run_step("es_backup", _build_arguments(task, attempt, event))
+        result = modules.BACKUP(_build_arguments(task, attempt, event)).run(task)
         is_corrupt, is_passed_over = "corrupt_file" in result, "is_lagging" in result or result.get("unreachable")
         gives_way = bool(is_corrupt or is_passed_over or (result.get("failed") and attempt.must_continue))
     except AnsibleConnectionFailure:
@@ -132,11 +132,11 @@ def _begin(attempt: _Attempt) -> StepResult:
     }
 
 
-def _build_arguments(task: Task, attempt: _Attempt, event: str) -> Arguments:
+def _build_arguments(task: Task, attempt: _Attempt, event: str) -> modules.BackupOptions:
     """Return the options of es_backup."""
     read, given = Reader.of(task).read_if_defined, read_given(task.variables, task._templar)
     (node,) = (each for each in task.host_plan["nodes"] if each["name"] == attempt.node.rpartition("/")[2])
-    arguments = {
+    return {
         "name": attempt.node,
         "data": node["options"]["Db"],
         "index": node["options"].get("Index"),
@@ -152,4 +152,3 @@ def _build_arguments(task: Task, attempt: _Attempt, event: str) -> Arguments:
         "skip_lagging": not attempt.is_last,
         "cluster": {**task.plan["cluster"], "break_lease": given.read("break_lease")},
     }
-    return {name: value for name, value in arguments.items() if value is not None}

@@ -21,7 +21,7 @@ from ...module_utils.deploy.reports import overview
 from ...module_utils.host.coordination import Note, Notes
 from ...module_utils.recovery.backup import store
 from ...module_utils.recovery.backup.keys import KEY_PATH
-from ..common import kept_secrets
+from ..common import kept_secrets, modules
 from ..common.inventory_variables import Reader
 from ..common.playbook_options import read_given
 from ..common.remote import notes
@@ -159,8 +159,8 @@ def _removes_all_data(task: Task) -> bool:
     if not traits(task.plan["version"]).managers:
         return True
     directory = Reader.of(task).read_if_defined("eventstore_backup_dir") or store.DIRECTORY
-    arguments = {"path": os.path.join(directory, task.plan["cluster_name"]), "get_checksum": False}
-    return task.run_step("ansible.builtin.stat", arguments).get("stat", {}).get("exists") is False
+    path = os.path.join(directory, task.plan["cluster_name"])
+    return modules.STAT({"path": path, "get_checksum": False}).run(task).get("stat", {}).get("exists") is False
 
 
 def _list_secret_places(machine: MachinePlan) -> t.Iterator[str]:

@@ -16,18 +16,17 @@ from ...module_utils.host.coordination import Note
 from ...module_utils.recovery.failover import logs
 from ...module_utils.service.providers import keep_installed
 from ...module_utils.service.starting import holds
-from ..common import job
+from ..common import job, modules
 from ..common.inventory_variables import Reader
+from ..common.modules import require_success
 from ..common.playbook_options import read_given
 from ..common.remote import notes
 from ..recovery import node_logs
 from ..service import service_calls
-from ..service.service_calls import require_success
 from . import deploy, scale, seed
 
 if t.TYPE_CHECKING:
     from ...module_utils.deploy.plan.next_step import NextStep
-    from ..common.action import Arguments
     from ..common.step import StepResult, Task
 
 Work = t.Callable[["Task"], t.Optional["StepResult"]]
@@ -56,7 +55,7 @@ def try_backup(task: Task) -> StepResult | None:
     step = notes.need(scale.STEP)
     if not (task.is_dry_run and step.action == conversion.SEED and task.host in step.others):
         return None
-    return task.run_step("es_backup", {**_locate_backups(task), "cluster": step.before.reduce(task.plan)["cluster"]})
+    return modules.BACKUP({**_locate_backups(task), "cluster": step.before.reduce(task.plan)["cluster"]}).run(task)
 
 
 # -- the job -----------------------------------------------------------------------------------------------------------
@@ -160,8 +159,8 @@ def _install_without_files(task: Task) -> StepResult:
 
 def _remove_files(task: Task) -> StepResult:
     config = task.host_plan["nodes"][0]["config"]
-    removals = ({"path": path, "state": "absent"} for path in (f"{config}.history", config))
-    return service_calls.combine([require_success(task.run_step("es_config", removal)) for removal in removals])
+    removals = (modules.CONFIG({"path": path, "state": "absent"}).run(task) for path in (f"{config}.history", config))
+    return service_calls.combine([require_success(removal) for removal in removals])
 
 
 def _mark(task: Task) -> StepResult:
@@ -176,30 +175,27 @@ def _put_aside(task: Task) -> StepResult:
 # -- the copy of the single node ---------------------------------------------------------------------------------------
 
 
-def _locate_backups(task: Task) -> Arguments:
+def _locate_backups(task: Task) -> modules.BackupOptions:
     node = task.host_plan["nodes"][0]
-    found = {
+    return {
         "name": f"{task.host}/{node['name']}",
         "data": node["options"]["Db"],
         "index": node["options"].get("Index"),
         "path": Reader.of(task).read("eventstore_backup_dir"),
     }
-    return {option: value for option, value in found.items() if value is not None}
 
 
 def _back_up(task: Task) -> StepResult:
     lease = read_given(task.variables, task._templar).read("break_lease")
-    arguments = {**_locate_backups(task), "cluster": {**task.plan["cluster"], "break_lease": lease}}
-    if (keep := Reader.of(task).read("eventstore_backup_keep")) is not None:
-        arguments["keep"] = keep
-    result = require_success(task.run_step("es_backup", arguments))
+    cluster, keep = {**task.plan["cluster"], "break_lease": lease}, Reader.of(task).read("eventstore_backup_keep")
+    result = require_success(modules.BACKUP({**_locate_backups(task), "cluster": cluster, "keep": keep}).run(task))
     notes.keep(_BACKUP, result["directory"])
     return result
 
 
 def _receive(task: Task) -> StepResult:
     result = seed.receive(task, origin=notes.need(scale.STEP).others[0], backup=notes.need(_BACKUP))
-    notes.keep(_IS_RECEIVED, bool(result["received"]))
+    notes.keep(_IS_RECEIVED, result["received"])
     return result
 
 

@@ -38,7 +38,6 @@ from ...module_utils.deploy.plan import unmanaged
 from ...module_utils.deploy.reports.sites import review_sites
 from ...module_utils.deploy.reports.summary import report_two_databases
 from ...module_utils.deploy.upgrade import support
-from ...module_utils.deploy.upgrade.turns import REGISTERED
 from ...module_utils.host.coordination import ModuleFailed, Notes
 from ...module_utils.service.providers import start_failures
 from ...module_utils.service.running import lost_log
@@ -46,6 +45,7 @@ from ...module_utils.service.starting import holds
 from ..common import findings
 from ..common.playbook_options import parse_value
 from ..common.remote import notes
+from ..service.service_calls import get_registered
 
 if t.TYPE_CHECKING:
     from ..common.step import StepResult, Task
@@ -100,7 +100,7 @@ def examine(
     admin = Admin(context, login.user, login.password if context else "")
     # Without quorum every busy projection looks stalled, and one that is aborted could not be enabled again.
     enable = list(enable) if gossip["has_quorum"] and not task.is_dry_run else []
-    after_start = not is_status and bool(task.variables.get(REGISTERED, {}).get("changed"))
+    after_start = not is_status and bool(get_registered(task.variables).get("changed"))
     watch = Watch(_read_watch_time(task), is_status, recall(task).consuming, after_start)
     licensed = _select_licensed(task, gossip, is_status=is_status)
     ask = None if context else functools.partial(_ask_own_host, task, enable, watch)

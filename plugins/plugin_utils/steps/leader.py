@@ -8,11 +8,12 @@ import typing as t
 
 from ...module_utils.cluster.gossip.types import get_gossip
 from ...module_utils.host.coordination import Note
+from ..common import modules
 from ..common.action import TaskFailure
+from ..common.modules import require_success
 from ..common.playbook_options import read_given
 from ..common.remote import notes
 from ..common.terminal import show
-from ..service.service_calls import require_success
 
 if t.TYPE_CHECKING:
     from ..common.step import StepResult, Task
@@ -32,8 +33,8 @@ _MOVE = Note[Move]("move of the leader")
 def move(task: Task) -> StepResult:
     """Run es_master with the operator's options."""
     given = read_given(task.variables, task._templar)
-    asked = {"cluster": task.plan["cluster"], "machine": given.read("move_leader_to"), "wait": given.read("stop_wait")}
-    result = require_success(task.run_step("es_master", {name: it for name, it in asked.items() if it is not None}))
+    cluster, host, wait_s = task.plan["cluster"], given.read("move_leader_to"), given.read("stop_wait")
+    result = require_success(modules.MASTER({"cluster": cluster, "machine": host, "wait": wait_s}).run(task))
     notes.keep(_MOVE, Move(result["before"], result["after"], result["restart"]))
     return result
 

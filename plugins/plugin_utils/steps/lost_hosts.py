@@ -14,7 +14,7 @@ from ...module_utils.common.errors import Problem
 from ...module_utils.common.wait import wait_until
 from ...module_utils.deploy.plan import lost
 from ...module_utils.host.coordination import Notes
-from ..common import handed_plan
+from ..common import handed_plan, modules
 from ..common.action import TaskFailure
 from ..common.playbook_options import Given, list_typed
 from ..common.remote import notes
@@ -52,7 +52,7 @@ def probe_host(task: Task) -> Probe:
     config = machine["nodes"][0]["config"] if machine["nodes"] else machine["config_dir"]
     try:
         if task.is_on_windows:
-            found = task.run_step("es_config", {"path": config, "state": "absent"}, check=True)
+            found = modules.CONFIG({"path": config, "state": "absent"}).run(task, check=True)
             return Probe(has_node=bool(found.get("changed") or found.get("failed")))
         task.retire_dead_connection()
         answer = task.run_command(build_question(config, machine["config_dir"]))
@@ -105,7 +105,7 @@ def _collect_probes(task: Task) -> lost.Probes:
 def _list_members(task: Task) -> list[MemberFacts]:
     """Return none if the nodes cannot be asked: the playbook asks again, and reports why."""
     try:
-        answer = task.run_step("es_gossip_facts", {"cluster": task.plan["cluster"]})
+        answer = modules.GOSSIP_FACTS({"cluster": task.plan["cluster"]}).run(task)
     except TaskFailure:
         return []
     return get_gossip(answer).get("members", [])

@@ -13,7 +13,8 @@ from ...module_utils.deploy.reports.new_host_diff import Subject
 from ...module_utils.host.coordination import ModuleFailed
 from ..common import ansible_internals
 from ..common.action import HostAction, Result
-from ..deploy.work import Work, require_success
+from ..common.modules import require_success
+from ..deploy.work import Work
 from . import own_play
 
 

@@ -12,8 +12,11 @@ from ...module_utils.config.state_types import get_host_state
 from ...module_utils.deploy.deployed.other_clusters import check_reboots
 from ...module_utils.deploy.software import host_updates
 from ...module_utils.deploy.software.host_updates import HostUpdates
-from ...module_utils.host.coordination import Notes, Result
+from ...module_utils.host.coordination import Notes
+from ...module_utils.service.result_types import AnyResult
+from ..common import modules
 from ..common.action import TaskFailure
+from ..common.modules import require_success
 from ..common.playbook_options import read_given
 from ..common.remote import notes
 from ..deploy.hooks import read_names, read_settings
@@ -21,6 +24,7 @@ from ..service import schedule, service_calls
 from . import hooks, service, site_look, summary
 
 if t.TYPE_CHECKING:
+    from ...module_utils.service.result_types import ServicesResult
     from ..common.step import StepResult, Task
 
 _SHOWN = 5  # packages; --diff shows all
@@ -47,7 +51,7 @@ def stop(task: Task) -> StepResult:
     return {**_stop_services(task), "files": files}
 
 
-def _stop_services(task: Task) -> Result:
+def _stop_services(task: Task) -> ServicesResult:
     return service_calls.bring(task, replace(service.read_intent(task), state="stopped", is_maintenance=True))
 
 
@@ -79,8 +83,7 @@ def _install_and_reboot(task: Task) -> HostUpdates:
         with task.open_windows() as host:
             patches.reboot(host, task.run_step, int(given_s or _WINDOWS_REBOOT_S), found.updates)
     else:  # the last call of the task, whose connection it ends
-        asked = {"reboot_timeout": int(given_s or _REBOOT_S)}
-        service_calls.require_success(task.run_step("ansible.builtin.reboot", asked))
+        require_success(modules.REBOOT({"reboot_timeout": int(given_s or _REBOOT_S)}).run(task))
     return found
 
 
@@ -108,7 +111,11 @@ def conclude(task: Task) -> StepResult:
     return summary.finish(task, summary.Ending(done="patched, where that was needed,")).to_result()
 
 
-def protect(task: Task, *, services: list[str]) -> StepResult:
+class Protected(AnyResult):
+    unattended_reboot: str
+
+
+def protect(task: Task, *, services: list[str]) -> Protected:
     """Keep automatic updates from restarting these services of a Linux host, and warn if they reboot it."""
     found = site_look.recall_protection(task) or task.call(host_updates.protect, services)
     _warn_of_reboots(task, found.unattended_reboot)
@@ -169,5 +176,5 @@ def _list_changes(found: HostUpdates) -> list[str]:
     return [*(f"{name} on hold" for name in found.held), *found.updates]
 
 
-def _make_diff(lines: t.Sequence[str]) -> StepResult:
+def _make_diff(lines: t.Sequence[str]) -> AnyResult:
     return {"diff": {"before": "", "after": "".join(f"{line}\n" for line in lines)}}

@@ -9,13 +9,13 @@ import typing as t
 
 from ...module_utils.deploy.plan.services import build_config_entries
 from ...module_utils.deploy.reports.summary import format_machine_notes
+from ..common import modules
+from ..common.modules import require_success
 from ..common.playbook_options import read_given
-from ..deploy.work import require_success
 from ..service.service_calls import combine
 from . import report
 
 if t.TYPE_CHECKING:
-    from ..common.action import Arguments
     from ..common.step import StepResult, Task
 
 
@@ -23,13 +23,12 @@ def write(task: Task) -> StepResult:
     """Write the files of this host. The task must be delegated to the controller."""
     directory, manager = os.path.join(_find_folder(task), task.host), task.host_plan["manager"]
     files = build_config_entries(task.host_plan, directory=directory)
-    calls: dict[str, Arguments] = {
-        "ansible.builtin.file": {"path": directory, "state": "directory", "mode": "0755"},
-        "es_config": {"version": task.plan["version"], "files": files, "exclusive": True},
-    }
+    folder: modules.FileOptions = {"path": directory, "state": "directory", "mode": "0755"}
+    configs: modules.ConfigOptions = {"version": task.plan["version"], "files": files, "exclusive": True}
+    results = [require_success(modules.FILE(folder).run(task)), require_success(modules.CONFIG(configs).run(task))]
     if manager:
-        calls["es_watchdog"] = {"path": f"{directory}/watchdog.esconfig", "nodes": manager["watchdog"]["nodes"]}
-    results = [require_success(task.run_step(module, arguments)) for module, arguments in calls.items()]
+        path, nodes = f"{directory}/watchdog.esconfig", manager["watchdog"]["nodes"]
+        results.append(require_success(modules.WATCHDOG({"path": path, "nodes": nodes}).run(task)))
     return {key: value for key, value in combine(results).items() if key != "ansible_facts"}  # of the controller
 
 

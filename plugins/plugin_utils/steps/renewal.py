@@ -16,7 +16,9 @@ from ...module_utils.common.errors import Again, Remedy
 from ...module_utils.common.times import parse_iso
 from ...module_utils.config.certificates import sets
 from ...module_utils.host.coordination import Note, Notes
+from ..common import modules
 from ..common.action import TaskFailure
+from ..common.modules import require_success
 from ..common.playbook_options import read_given
 from ..common.remote import notes
 from ..common.terminal import show
@@ -57,8 +59,7 @@ def require_hosts(task: Task) -> None:
 
 
 def survey(task: Task) -> StepResult:
-    asked = {"cluster": task.plan["cluster"], "await_election": True}
-    result = service_calls.require_success(task.run_step("es_gossip_facts", asked))
+    result = require_success(modules.GOSSIP_FACTS({"cluster": task.plan["cluster"], "await_election": True}).run(task))
     gossip = get_gossip(result)
     notes.keep(_BEFORE, Before(bool(gossip["has_quorum"] or gossip["is_stalled"]), _list_served(gossip)))
     return result

@@ -20,7 +20,7 @@ from ...module_utils.recovery.jobs import repository_setup
 from ...module_utils.recovery.jobs.repository_setup import Request
 from ...module_utils.recovery.repository import contents, host_setup, rclone_setup, settings
 from ...module_utils.recovery.repository.host_setup import Outcome
-from ..common import own_group
+from ..common import modules, own_group
 from ..common.inventory_variables import Reader
 from ..common.remote import notes
 from ..recovery import host_backups
@@ -155,9 +155,9 @@ def _deliver_rclone(task: Task, request: Request) -> Request:
     """Transfer the operator's rclone, which the returned request installs, or else install the distribution's."""
     if program := _unpack_rclone(task):
         return request._replace(program={**program.supplied, "src": task.put_file(program.path, "rclone")})
-    result = task.run_step("ansible.builtin.package", {"name": "rclone"})
+    result = modules.PACKAGE({"name": "rclone"}).run(task)
     if result.get("failed"):  # a new Debian host may have no package lists yet
-        result = task.run_step("ansible.builtin.package", {"name": "rclone", "update_cache": True})
+        result = modules.PACKAGE({"name": "rclone", "update_cache": True}).run(task)
     if result.get("failed"):
         raise HostError(f"rclone could not be installed: {result.get('msg')}", hint=rclone_setup.SUPPLY)
     return request

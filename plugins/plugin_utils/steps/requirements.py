@@ -25,10 +25,9 @@ from ...module_utils.deploy.plan.lost import list_lost
 from ...module_utils.deploy.reports.machine_problems import find_machine_problems, is_controller_clock
 from ...module_utils.deploy.reports.summary import format_machine_notes
 from ...module_utils.deploy.upgrade import encryption
-from ...module_utils.host.coordination import ModuleFailed
 from ...module_utils.recovery.migration import held_changes
 from ...module_utils.service.starting import conditions, holds
-from ..common import findings
+from ..common import findings, modules
 from ..common.action import TaskFailure
 from ..common.findings import Verdict
 from ..common.playbook_options import read_given
@@ -245,10 +244,8 @@ def _give_up_voters(task: Task, purpose: Purpose, gossip: GossipFacts) -> list[s
 def _ask_nodes(task: Task, cluster: Cluster, *, awaits_election: bool) -> GossipFacts:
     if cluster["tls"]:
         _require_cas(task, cluster["tls"]["ca"])
-    answer = task.run_step("es_gossip_facts", {"cluster": cluster, "await_election": awaits_election})
-    if answer.get("failed"):
-        raise ModuleFailed(answer)
-    return get_gossip(answer)
+    answer = modules.GOSSIP_FACTS({"cluster": cluster, "await_election": awaits_election}).run(task)
+    return get_gossip(modules.require_success(answer))
 
 
 def _require_cas(task: Task, path: str) -> None:

@@ -57,7 +57,7 @@ def await_start(task: Task) -> StepResult:
 def conclude(task: Task) -> StepResult:
     """Wait until the cluster is stable and print the summary, unless nothing was started or restarted."""
     hostvars, hosts = task.variables["hostvars"], task.variables["ansible_play_hosts_all"]
-    was_started = any(hostvars[host].get(turns.REGISTERED, {}).get("changed") for host in hosts)
+    was_started = any(service_calls.get_registered(hostvars[host]).get("changed") for host in hosts)
     if not (was_started or schedule.list_needing(hosts)):
         return {"skipped": True}
     is_full = any(get_host_state(hostvars[host]).get("full_disks") for host in task.variables["ansible_play_hosts"])

@@ -19,7 +19,9 @@ from ...module_utils.deploy.plan import scaling
 from ...module_utils.deploy.plan.next_step import Members, NextStep
 from ...module_utils.host.coordination import Note, Notes
 from ...module_utils.recovery.failover.logs import LogFacts
+from ..common import modules
 from ..common.action import TaskFailure
+from ..common.modules import require_success
 from ..common.plan_problems import detach_problems
 from ..common.playbook_options import read_given
 from ..common.remote import notes
@@ -27,7 +29,6 @@ from ..common.terminal import show
 from ..deploy import scale_choice
 from ..deploy.inventory_plan import make_plan
 from ..recovery import node_logs
-from ..service.service_calls import require_success
 from . import deploy, deploy_services, firewall, summary
 
 if t.TYPE_CHECKING:
@@ -72,8 +73,8 @@ def list_stale(task: Task) -> StepResult:
 
 def _ask_nodes(task: Task, *, await_election: bool) -> GossipFacts:
     cluster = {**task.plan["cluster"], "cluster_size": None}  # the nodes run with another one
-    asked = {"cluster": cluster, "await_election": await_election}
-    return get_gossip(require_success(task.run_step("es_gossip_facts", asked)))
+    asked: modules.GossipOptions = {"cluster": cluster, "await_election": await_election}
+    return get_gossip(require_success(modules.GOSSIP_FACTS(asked).run(task)))
 
 
 def read_log(task: Task) -> None:
@@ -164,7 +165,7 @@ def refuse_staged(task: Task) -> None:
 
 def try_hand_over(task: Task) -> StepResult:
     """Fail if the leader cannot be asked to resign. The run would end half way, with nodes of two sizes."""
-    return task.run_step("es_master", _describe_hand_over(task), check=True)
+    return modules.MASTER(_describe_hand_over(task)).run(task, check=True)
 
 
 def try_new_host(task: Task) -> StepResult:
@@ -211,13 +212,13 @@ def await_calm(task: Task) -> StepResult:
 
 
 def hand_over(task: Task) -> StepResult:
-    return task.run_step("es_master", {**_describe_hand_over(task), "machine": notes.need(STEP).host})
+    return modules.MASTER({**_describe_hand_over(task), "machine": notes.need(STEP).host}).run(task)
 
 
-def _describe_hand_over(task: Task) -> dict[str, object]:
+def _describe_hand_over(task: Task) -> modules.MasterOptions:
     wait_s = read_given(task.variables, task._templar).read("stop_wait")
     cluster = notes.need(STEP).before.reduce(task.plan)["cluster"]
-    return {"cluster": cluster, **({} if wait_s is None else {"wait": wait_s})}
+    return {"cluster": cluster, "wait": wait_s}
 
 
 def deploy_node(task: Task) -> StepResult | None:

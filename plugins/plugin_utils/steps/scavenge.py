@@ -10,6 +10,7 @@ from ...module_utils.cluster.gossip.types import get_gossip
 from ...module_utils.common.errors import Again, Remedy, ServiceError
 from ...module_utils.database.integrity.last_verification import CORRUPT
 from ...module_utils.host.coordination import Note, Notes
+from ..common import modules
 from ..common.action import TaskFailure
 from ..common.inventory_variables import Reader
 from ..common.playbook_options import read_given
@@ -17,7 +18,6 @@ from ..common.remote import notes
 from ..recovery import host_backups
 
 if t.TYPE_CHECKING:
-    from ..common.action import Arguments
     from ..common.step import StepResult, Task
 
 
@@ -45,16 +45,17 @@ def decide(task: Task) -> StepResult:
 
 def stop(task: Task, *, node: str) -> StepResult:
     """Stop the scheduled job and a running scavenge."""
-    return task.run_step("es_scavenge", {**_build_arguments(task, node), "state": "stopped"})
+    return modules.SCAVENGE({**_build_arguments(task, node), "state": "stopped"}).run(task)
 
 
 def rehearse(task: Task, *, node: str) -> StepResult:
     """Refuse now what would be refused after the backup, which can take hours. A corrupt node is only skipped."""
     hosts, leader = task.variables["ansible_play_hosts"], _find_leader(task)
-    arguments = {**_build_arguments(task, node), "verify": False, "cluster": task.plan["cluster"]}
+    arguments = _build_arguments(task, node)
+    arguments.update({"verify": False, "cluster": task.plan["cluster"]})
     if task.host != next((host for host in hosts if host != leader), leader):
         arguments["discard_undeleted"] = True  # the first node's new scavenge point can end this danger
-    return {**task.run_step("es_scavenge", arguments, check=True), "changed": False}
+    return {**modules.SCAVENGE(arguments).run(task, check=True), "changed": False}
 
 
 def refuse_without_backup(task: Task) -> None:
@@ -100,8 +101,7 @@ def _run(task: Task, node: str) -> StepResult:
     """Scavenge a node. If it is corrupt, the playbook goes on with the others, and fails at its end."""
     if notes.recall(_IS_STOPPED):
         return _SKIPPED
-    arguments = {**_build_arguments(task, node), "sync_only": notes.recall(_HAS_POINT) is True}
-    result = task.run_step("es_scavenge", arguments)
+    result = modules.SCAVENGE({**_build_arguments(task, node), "sync_only": notes.recall(_HAS_POINT) is True}).run(task)
     is_corrupt = CORRUPT in result.get("codes", ())
     notes.keep(_TURNS.of(task.host, node), _Turn(result["msg"] if is_corrupt else ""))
     if result.get("outcome") in ("success", "ended"):
@@ -109,17 +109,16 @@ def _run(task: Task, node: str) -> StepResult:
     if result.get("outcome") == "stopped":
         notes.keep(_IS_STOPPED, value=True)
     if is_corrupt:
-        result.pop("exception", None)
-        result["failed"] = False
+        return {key: value for key, value in result.items() if key != "exception"} | {"failed": False}
     return result
 
 
-def _build_arguments(task: Task, name: str) -> Arguments:
+def _build_arguments(task: Task, name: str) -> modules.ScavengeOptions:
     """Return the options of es_scavenge that come from the plan, the inventory and the operator."""
     read, given = Reader.of(task).read_if_defined, read_given(task.variables, task._templar)
     (node,) = (each for each in task.host_plan["nodes"] if each["name"] == name)
     choices = (given.read("scavenge_verify"), read("eventstore_scavenge_verify"), True)
-    arguments = {
+    return {
         "name": f"{task.host}/{name}",
         "data": node["options"]["Db"],
         "index": node["options"].get("Index") or None,
@@ -130,4 +129,3 @@ def _build_arguments(task: Task, name: str) -> Arguments:
         "every": given.read("scavenge_every") or None,
         "cluster": {**task.plan["cluster"], "break_lease": given.read("break_lease")},
     }
-    return {option: value for option, value in arguments.items() if value is not None}

@@ -18,8 +18,13 @@ if t.TYPE_CHECKING:
     from ..common.step import StepResult, Task
 
 
-def receive(task: Task, *, origin: str, backup: str) -> StepResult:
-    """Stream the backup from the host ``origin``. ``received``: this host has it now, which takes OpenSSH."""
+class Reception(t.TypedDict):
+    changed: bool
+    received: bool  # this host has the backup now, which takes OpenSSH
+
+
+def receive(task: Task, *, origin: str, backup: str) -> Reception:
+    """Stream the backup from the host ``origin``."""
     copies, order = open_copies(task, ""), _order(task, backup)
     has_received = copies.receive(order, origin, backup)
     return {"changed": has_received, "received": has_received}

@@ -15,6 +15,7 @@ from ..service import schedule, service_calls
 from ..service.service_calls import Intent
 
 if t.TYPE_CHECKING:
+    from ..common.modules import GossipOptions
     from ..common.step import StepResult, Task
 
 
@@ -74,6 +75,6 @@ def rejoin(task: Task, *, is_awaited: bool = True) -> StepResult:
         return started
     hosts, before = list(task.variables["ansible_play_hosts_all"]), get_gossip(task.variables)
     late = {member["host"] for member in waits.list_late_nodes(before, hosts)} if before else set()
-    asked = {"cluster": task.plan["cluster"], "settle": 2, "wait_timeout": 600}  # the node answers by now
+    asked: GossipOptions = {"cluster": task.plan["cluster"], "settle": 2, "wait_timeout": 600}  # the node answers now
     answer = operation_wait.await_hosts(task, asked, [host for host in hosts if host == task.host or host not in late])
     return {**started, **answer, "changed": started["changed"]} if answer.get("failed") else started

@@ -11,13 +11,14 @@ from ...module_utils.config.state_types import get_host_state
 from ...module_utils.deploy.plan.services import build_service_entries
 from ...module_utils.deploy.reports.new_host_diff import Subject
 from ...module_utils.recovery.jobs import settings
+from ..common import modules
 from ..common.inventory_variables import Reader
 from ..common.zipapp import manager
 
 if t.TYPE_CHECKING:
     from ...module_utils.config.plan_types import Software
     from ...module_utils.config.state_types import HostState
-    from ..common.action import Action, Arguments
+    from ..common.action import Action
     from ..deploy.work import Work
 
 
@@ -26,11 +27,11 @@ def install(work: Work, copy_of: str | None = None) -> None:
     action = work.action
     if build_service_entries(action.plan["hosts"][action.host]):
         create_account(work, copy_of)
-        work.run(Subject.SOFTWARE, "es_distribution", build_arguments(action, copy_of))
+        work.run(Subject.SOFTWARE, modules.DISTRIBUTION(build_arguments(action, copy_of)))
         open_to_own_account(work)
 
 
-def describe_source(software: Software, look: HostState, copy_of: str | None = None) -> Arguments:
+def describe_source(software: Software, look: HostState, copy_of: str | None = None) -> modules.DistributionOptions:
     """Return the arguments that say where the software comes from. ``copy_of`` counts if the plan has no source."""
     archive = str(software["archive"] or "")
     is_url, package = "://" in archive, software["package"] or None
@@ -47,11 +48,11 @@ def describe_source(software: Software, look: HostState, copy_of: str | None = N
     }
 
 
-def build_arguments(action: Action, copy_of: str | None = None) -> Arguments:
+def build_arguments(action: Action, copy_of: str | None = None) -> modules.DistributionOptions:
     """Return the arguments of es_distribution for the host. Only ``url`` can hold a secret."""
     machine, look = action.plan["hosts"][action.host], get_host_state(action.variables)
     program, wrapper = locate_manager(action), machine.get("wrapper")
-    arguments = {
+    return {
         **describe_source(machine["software"], look, copy_of),
         "keep_versions": machine["software"]["keep_versions"],
         "programs": [{"src": manager(), "dest": program}] if program else [wrapper] if wrapper else [],
@@ -60,7 +61,6 @@ def build_arguments(action: Action, copy_of: str | None = None) -> Arguments:
         "owner": machine["user"] or None,
         "group": machine["group"] or None,
     }
-    return {option: value for option, value in arguments.items() if value is not None}
 
 
 def create_account(work: Work, copy_of: str | None = None) -> None:
@@ -69,13 +69,19 @@ def create_account(work: Work, copy_of: str | None = None) -> None:
     user, group = look.get("absent_user"), look.get("absent_group")
     source = describe_source(machine["software"], look, copy_of)
     if (user or group) and (source["url"] or source["package"]):
-        work.run(Subject.SOFTWARE, "es_distribution", source)  # checks the archive before anything else is created
+        work.run(Subject.SOFTWARE, modules.DISTRIBUTION(source))  # checks the archive before anything else is created
     if group:
-        work.run(Subject.ACCOUNT, "ansible.builtin.group", {"name": group, "system": True})
+        work.run(Subject.ACCOUNT, modules.GROUP({"name": group, "system": True}))
     if user:
-        account = {"name": user, "group": machine["group"] or user, "home": look["absent_home"]}
-        closed = {"system": True, "create_home": False, "shell": "/usr/sbin/nologin"}
-        work.run(Subject.ACCOUNT, "ansible.builtin.user", {**account, **closed})
+        account: modules.UserOptions = {
+            "name": user,
+            "group": machine["group"] or user,
+            "home": look["absent_home"],
+            "system": True,
+            "create_home": False,
+            "shell": "/usr/sbin/nologin",
+        }
+        work.run(Subject.ACCOUNT, modules.USER(account))
 
 
 def open_to_own_account(work: Work) -> None:

@@ -11,13 +11,14 @@ from dataclasses import dataclass
 from ...module_utils.cluster.gossip.types import get_gossip
 from ...module_utils.common.errors import EventStoreError
 from ...module_utils.host.coordination import ModuleFailed, Notes
+from ..common import modules
 from ..common.action import TaskFailure
+from ..common.modules import require_success
 from ..common.refusals import describe_failure
 from ..common.remote import notes
 from ..deploy.hooks import read_settings
 from ..service import schedule
 from ..service.schedule import Stage, Turn
-from ..service.service_calls import require_success
 from . import backlogs, hooks, summary, support
 
 if t.TYPE_CHECKING:
@@ -34,7 +35,17 @@ class Failure:
 
 
 _FAILURES = Notes[Failure]("failure of the turn")
-_NOT_NOW = {"is_now": False, "has_hooks": False}
+
+
+class Decision(t.TypedDict, total=False):
+    """What the tasks of a turn depend on."""
+
+    is_now: bool
+    has_hooks: bool
+    services: list[str]
+
+
+_NOT_NOW: Decision = {"is_now": False, "has_hooks": False}
 
 
 def await_start(task: Task, *, done: str, restarts: bool = False) -> StepResult:
@@ -61,7 +72,7 @@ def protect_backlogs(task: Task) -> None:
         backlogs.protect(task, stopping=stopping)
 
 
-def decide(task: Task) -> StepResult:
+def decide(task: Task) -> Decision:
     """Decide whether this host takes its turn now. The leader's host lets the others pass, but only once."""
     turn = schedule.find_turn(task.host)
     if turn is None or not schedule.list_waiting([task.host]):
@@ -87,8 +98,9 @@ def _can_wait(task: Task) -> bool:
 
 
 def _has_leader(task: Task) -> bool:
-    asked = {"cluster": task.plan["cluster"], "await_election": True, "await_logs": False}  # the stop judges the logs
-    leader = get_gossip(require_success(task.run_step("es_gossip_facts", asked)))["master"]
+    # The stop judges the logs.
+    asked: modules.GossipOptions = {"cluster": task.plan["cluster"], "await_election": True, "await_logs": False}
+    leader = get_gossip(require_success(modules.GOSSIP_FACTS(asked).run(task)))["master"]
     return bool(leader and leader["host"] == task.host)
 
 
@@ -97,7 +109,7 @@ def try_write(task: Task) -> StepResult:
     if not read_settings(task).get("canary"):
         return {"skipped": True}
     cluster = task.resolve(task.variables.get("services_canary")) or task.plan["cluster"]
-    return task.run_step("es_canary", {"cluster": cluster})
+    return modules.CANARY({"cluster": cluster}).run(task)
 
 
 def note_work(task: Task) -> None:

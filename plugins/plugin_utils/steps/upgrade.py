@@ -23,6 +23,7 @@ from ...module_utils.deploy.upgrade import refusals, status, way_back
 from ...module_utils.deploy.upgrade.note import Note, format_note
 from ...module_utils.deploy.upgrade.obstacles import assessment
 from ...module_utils.service.providers import keep_installed
+from ...module_utils.service.result_types import AnyResult
 from ...module_utils.service.units.planned import locate_data
 from ..common.action import TaskFailure
 from ..common.command_line import read_command_line
@@ -238,7 +239,11 @@ def fail_turn(task: Task) -> StepResult:
     return turn.fail(task)
 
 
-def _prepare_change(run: UpgradeRun, hosts: t.Sequence[str]) -> StepResult | None:
+class _Preparation(AnyResult, total=False):
+    is_paused: bool
+
+
+def _prepare_change(run: UpgradeRun, hosts: t.Sequence[str]) -> _Preparation | None:
     note = run.review.note
     if note is None or run.task.is_dry_run:
         return None
@@ -254,7 +259,7 @@ def _prepare_change(run: UpgradeRun, hosts: t.Sequence[str]) -> StepResult | Non
     return _prepare_leader(run, note, hosts)
 
 
-def _prepare_leader(run: UpgradeRun, note: Note, hosts: t.Sequence[str]) -> StepResult | None:
+def _prepare_leader(run: UpgradeRun, note: Note, hosts: t.Sequence[str]) -> _Preparation | None:
     old_hosts = run.list_old_voters()
     is_last = old_hosts and set(old_hosts) <= set(hosts)
     if not is_last and not server_traits.can_replicate(note.new, note.old):

@@ -16,6 +16,13 @@ if t.TYPE_CHECKING:
     from ..gossip.view import Target
 
 
+class Applied(t.TypedDict):
+    changed: bool
+    changes: list[str]
+    diff: list[object]
+    warnings: list[str]
+
+
 def apply_users_and_definitions(
     nodes: t.Sequence[Target],
     tls: ssl.SSLContext | None,
@@ -25,7 +32,7 @@ def apply_users_and_definitions(
     *,
     check: bool,
     cluster: t.Mapping[str, t.Any] | None = None,
-) -> dict[str, t.Any]:
+) -> Applied:
     """Change what differs, and return the result of the task. ``nodes``: those that answer, the leader first."""
     admin = Admin.of(nodes, tls, login.name, login.password or "")
     versions = fetch_versions(nodes, tls) if wanted_users else []

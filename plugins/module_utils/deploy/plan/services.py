@@ -14,6 +14,33 @@ if t.TYPE_CHECKING:
     from ...config.plan_types import MachinePlan, Plan, ServicePlan
 
 
+class ServiceCall(t.TypedDict, total=False):
+    """The arguments of es_service. None leaves the module's default."""
+
+    name: str
+    kind: str
+    state: str
+    provider: str
+    enabled: bool
+    executable: str
+    config: str
+    version: str
+    arguments: list[str]
+    environment: t.Mapping[str, str]
+    user: str | None
+    group: str | None
+    run_dir: str | None
+    writable: list[str]
+    timeout: int
+    cluster: t.Mapping[str, object]
+    reset_connections: bool | None
+    replaces: str
+    wrapper: str
+    start_empty: bool
+    upgrade: t.Mapping[str, object]
+    redefine: list[str]
+
+
 def build_config_entries(machine: MachinePlan, suffix: str = "", directory: str = "") -> list[dict[str, t.Any]]:
     """Return the entries of es_config for one machine.
 
@@ -44,20 +71,20 @@ def build_service_entries(machine: MachinePlan) -> list[dict[str, t.Any]]:
     return [{**_build_entry("database", node, executable, [node["config"]]), **wrapped} for node in nodes]
 
 
-def build_host_arguments(plan: Plan, machine: MachinePlan) -> dict[str, t.Any]:
-    """Return the arguments of es_service that all services of a machine share. None leaves the module's default."""
-    return {
+def build_host_arguments(plan: Plan, machine: MachinePlan) -> ServiceCall:
+    """Return the arguments of es_service that all services of a machine share."""
+    shared: ServiceCall = {
         "provider": plan["provider"],
         "version": machine.get("version", plan["version"]),  # the two differ in a half-done upgrade
         "user": machine["user"] or None,
         "group": machine["group"] or None,
         "run_dir": machine["run_dir"] or None,
         "timeout": machine["timeout"],
-        **({"enabled": False} if machine.get("is_manual") else {}),
     }
+    return {**shared, "enabled": False} if machine.get("is_manual") else shared
 
 
-def build_service_arguments(plan: Plan, machine: MachinePlan, **more: object) -> list[dict[str, t.Any]]:
+def build_service_arguments(plan: Plan, machine: MachinePlan, **more: object) -> list[ServiceCall]:
     """Return the arguments of es_service for each service of a machine, without those that are None.
 
     ``more``: the arguments that do not come from the plan, such as ``state``.
@@ -67,7 +94,7 @@ def build_service_arguments(plan: Plan, machine: MachinePlan, **more: object) ->
         given = {**build_host_arguments(plan, machine), **entry, **more}
         del given["files"]
         calls.append({name: value for name, value in given.items() if value is not None})
-    return calls
+    return t.cast("list[ServiceCall]", calls)
 
 
 def _build_entry(

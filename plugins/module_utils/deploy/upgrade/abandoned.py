@@ -16,6 +16,7 @@ if t.TYPE_CHECKING:
     from ...common.errors import ProblemFacts
     from ...config.plan_types import MachinePlan, Plan
     from ...config.state_types import HostState
+    from ..plan.services import ServiceCall
 
 _AFTER_FULL_STOP = ("site", "start")
 
@@ -88,24 +89,24 @@ def list_node_services(machine: MachinePlan, look: HostState) -> list[tuple[str,
     return [(node["service"], node["config"]) for node in stopped if node["service"] in names]
 
 
-def build_removals(machine: MachinePlan, look: HostState, planned: t.Mapping[str, t.Any]) -> list[dict[str, t.Any]]:
+def build_removals(machine: MachinePlan, look: HostState, planned: ServiceCall) -> list[ServiceCall]:
     """Return the arguments of es_service that remove each of those services. ``planned``: those of the manager."""
     removal = _build_removal("database", planned)
     return [{**removal, "name": name, "config": config} for name, config in list_node_services(machine, look)]
 
 
-def build_manager_removals(look: HostState, planned: t.Mapping[str, t.Any]) -> list[dict[str, t.Any]]:
+def build_manager_removals(look: HostState, planned: ServiceCall) -> list[ServiceCall]:
     """Return the arguments of es_service that remove each manager. ``planned``: those of a node."""
-    removals = []
+    removals: list[ServiceCall] = []
     for manager in look["deployed"]["managers"]:
         if manager["is_ours"] and manager["service"]:
             version = manager["version"] or "5.0.11"  # any version with managers can remove one
-            own = {"name": manager["service"], "config": manager["config"], "version": version}
+            own: ServiceCall = {"name": manager["service"], "config": manager["config"], "version": version}
             removals.append({**_build_removal("manager", planned), **own})
     return removals
 
 
-def _build_removal(kind: str, planned: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+def _build_removal(kind: str, planned: ServiceCall) -> ServiceCall:
     shared = ("provider", "version", "user", "group", "run_dir", "timeout", "executable", "cluster")
-    given = {key: value for key, value in planned.items() if key in shared}
+    given = t.cast("ServiceCall", {key: value for key, value in planned.items() if key in shared})
     return {**given, "kind": kind, "state": "absent"}

@@ -17,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.host_fil
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import Migration
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import findings, host_calls
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import findings, host_calls, modules
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import work
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import (
@@ -503,7 +503,8 @@ def test_a_host_is_not_the_first_new_one_after_any_other() -> None:
 def test_what_ansible_has_copied_is_brought_to_the_disk(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     Host.present = host = Host()
     action = Mock(is_dry_run=False, run_step=Mock(return_value={"changed": True}))
-    work.Work(action).run(work.Subject.SOFTWARE, "ansible.builtin.copy", {"dest": str(path := tmp_path / "manager")})
+    path = tmp_path / "manager"
+    work.Work(action).run(work.Subject.SOFTWARE, modules.COPY({"src": "manager", "dest": str(path), "mode": "0755"}))
     assert host.calls == [("sync", (str(path),))]
     path.touch()
     synced: list[str] = []
