@@ -139,6 +139,7 @@ removed_features:
   - The role ``preflight`` no longer has the entry point ``version``; use ``last``. It refuses ``preflight_group``; set ``eventstore_inventory_group``.
   - es_service - ``cluster.data`` and ``cluster.hold_arguments`` are internal. The playbooks set them, so leave them out of your own tasks.
 bugfixes:
+  - move_data - with full disks and no quorum, it failed if a node had just been started again.
   - migrate - the way back accepted old logs that were up to 16 MiB too short, or that had grown again after a snapshot was restored.
   - restore, repair - a node kept its stream existence filter when events were discarded, which could hide streams.
   - A play that skipped the role ``preflight``, as with ``--tags``, could deploy another data directory, so that a reboot started an empty cluster.
