@@ -46,6 +46,15 @@ NODE2 = Stop("es-cluster1", (frozenset({Endpoint("10.0.0.2", 2112)}),), 3)
 
 
 @pytest.fixture(autouse=True)
+def _only_pauses_take_time(monkeypatch):
+    """The waits here are fractions of a second, which a busy computer would use up between two sweeps."""
+    pauses = [1000.0]
+    monkeypatch.setattr(time, "monotonic", lambda: sum(pauses))
+    monkeypatch.setattr(time, "sleep", lambda seconds: pauses.append(max(seconds, 0.001)))
+    monkeypatch.setattr(time, "process_time", float)
+
+
+@pytest.fixture(autouse=True)
 def rest_s(monkeypatch):
     """For how long a cluster has to rest before a stop."""
     monkeypatch.setattr(permission, "REST_S", 0.05)
@@ -461,8 +470,8 @@ def test_it_waits_until_the_node_is_back(sweeps):
     assert len(sweeps[1]) == 3
     assert seen["state"] == conditions.make_fingerprint(view.ClusterView(WHOLE, 3))
     assert (seen["watched"]["back_s"] > 0, seen["watched"]["copied_bytes"]) == (True, 10_000)
-    # Counted from the sweep in which it was back: two pauses were before.
-    assert 0 <= seen["seconds"] < time.monotonic() - began - 0.02
+    # Counted from the second sweep, in which it answered again.
+    assert (seen["seconds"], time.monotonic() - began) == pytest.approx((0.03, 0.05))
 
 
 def test_a_master_that_comes_back_with_a_larger_size_has_a_place_for_the_clone(sweeps):
