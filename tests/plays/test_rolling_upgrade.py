@@ -110,7 +110,7 @@ def test_nothing_else_changes_the_version(site: Site, playbook: str) -> None:
     before = state(site)
     done = site.play(playbook, *TO)
     assert done.returncode != 0
-    assert f"last ran {OLD}, but eventstore_version is {NEW}" in text(done.stdout)
+    assert f"eventstore_version is {NEW}, but node1/database runs {OLD}" in text(done.stdout)
     assert "rolling_upgrade" in done.stdout
     assert state(site) == before
 
