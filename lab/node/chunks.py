@@ -29,6 +29,7 @@ FOOTER_BYTES, IS_COMPLETE, ALIGNMENT = 128, 3, 4096
 SIZE = "LAB_CHUNK_BYTES"
 DEFAULT_SIZE = 256 * 1024 * 1024
 FORMER = "events.log"
+CHUNKS = "chunk-" + "[0-9]" * 6 + ".??????"  # the server ignores all other names
 
 
 class MissingChunk(DamagedLog):
@@ -41,7 +42,7 @@ class Chunks:
     def __init__(self, directory: Path, written: int) -> None:
         """``written``: up to where the log goes."""
         self._directory = directory
-        versions = sorted(path.name for path in directory.glob("chunk-" + "[0-9]" * 6 + ".??????"))
+        versions = sorted(path.name for path in directory.glob(CHUNKS))
         self._names = {int(name[6:12]): name for name in versions}  # of each chunk the newest
         names = list(self._names.values())
         self.size = int(os.environ.get(SIZE, DEFAULT_SIZE))
@@ -215,7 +216,7 @@ def take_former(directory: Path, written: int) -> None:
     former = directory / FORMER
     if not former.exists() or former.stat().st_size < written:
         return
-    for unfinished in directory.glob("chunk-*"):
+    for unfinished in directory.glob(CHUNKS):
         unfinished.unlink()
     chunks = Chunks(directory, 0)
     with former.open("rb") as stream:

@@ -23,7 +23,7 @@ import zlib
 from array import array
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from lab.node.chunks import FORMER, Chunks, take_former
+from lab.node.chunks import CHUNKS, FORMER, Chunks, take_former
 from lab.node.failures import DamagedLog, UnexpectedContent, fail_chaser, fail_verification
 from lab.node.former_layout import FormerLayout, read_first_epoch
 from lab.node.frames import MAX_PAYLOAD_BYTES
@@ -77,7 +77,7 @@ class FileLog:
             raise DiskFull(f"less than {MAX_PAYLOAD_BYTES} bytes are free", where=str(directory), hint="Make room")
         self.path = directory
         self._lock = _lock(directory)
-        existed = any(directory.glob("chunk-*")) or (directory / FORMER).exists()
+        existed = any(directory.glob(CHUNKS)) or (directory / FORMER).exists()
         if existed and not (directory / "writer.chk").exists():
             raise DamagedLog(
                 "the file is missing, so a damaged log could not be told from an interrupted write",

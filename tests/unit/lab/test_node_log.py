@@ -219,6 +219,13 @@ def test_a_node_that_could_store_no_event_does_not_start(
             FileLog(directory)
 
 
+def test_a_file_that_only_resembles_a_chunk_is_no_log(directory: Path) -> None:
+    directory.mkdir(parents=True, exist_ok=True)
+    (directory / "chunk-sizes.csv").touch()
+    written(directory, [Entry(1, Kind.EVENTS, b"1")])
+    assert (directory / "chunk-sizes.csv").exists()
+
+
 def test_a_log_without_its_checkpoint_refuses_the_start(directory: Path) -> None:
     written(directory, [Entry(1, Kind.EVENTS, b"1")])
     (directory / "writer.chk").unlink()
