@@ -40,7 +40,6 @@ class Intent:
     hold: str = ""  # the operation for which stopped nodes stay down, and which may start them
     hold_arguments: t.Mapping[str, object] = field(default_factory=dict)  # the options that finish that operation
     override: str | None = None  # in place of the operator's stop_cluster; with "", the quorum is protected in any case
-    wait_s: float | None = None  # in place of the operator's stop_wait
     is_maintenance: bool = False  # the host will be away for a while, so all other nodes must be in sync
     has_next_turn: bool = False  # the next host's stop waits until the cluster is calm, so this start waits less
     writable: t.Sequence[str] = ()  # directories in addition to the planned ones
@@ -104,7 +103,6 @@ def build_calls(plan: Plan, host: str, intent: Intent, consent: Consent) -> list
 
 def build_cluster(plan: Plan, intent: Intent, consent: Consent) -> Arguments:
     """Return the option ``cluster`` of es_service, which says under which conditions a node may stop or start."""
-    wait_s = consent.stop_wait if intent.wait_s is None else intent.wait_s
     return {
         **plan["cluster"],
         "override": consent.stop_cluster if intent.override is None else intent.override,
@@ -114,7 +112,7 @@ def build_cluster(plan: Plan, intent: Intent, consent: Consent) -> Arguments:
         "hold_arguments": dict(intent.hold_arguments),
         "release_hold": consent.release_hold,
         "maintenance": intent.is_maintenance,
-        **({} if wait_s is None else {"wait": wait_s}),
+        **({} if consent.stop_wait is None else {"wait": consent.stop_wait}),
         **({"calm": 1} if intent.has_next_turn else {}),
     }
 

@@ -14,7 +14,7 @@ from dataclasses import replace
 from ...module_utils.common.errors import HostError, Playbook
 from ...module_utils.deploy.plan.services import build_config_entries
 from ...module_utils.deploy.plan.waits import Absence
-from ...module_utils.host.coordination import ModuleFailed, Notes
+from ...module_utils.host.coordination import Notes
 from ...module_utils.recovery import move_data
 from ..common import findings
 from ..common.action import TaskFailure
@@ -42,8 +42,6 @@ class Planned(t.NamedTuple):
 
 PLANNED = Notes[Planned]("planned move", lasts_for_playbook=True)
 _SKIPPED = {"skipped": True}
-# Why es_service refuses to stop a node that has just been started, and how often it is then asked again.
-_WHILE_STARTING, _ATTEMPTS = frozenset({"no-majority", "not-a-member"}), 10
 
 
 def require_hosts(task: Task) -> None:
@@ -93,19 +91,8 @@ def await_start(task: Task) -> StepResult:
 
 
 def stop(task: Task) -> StepResult:
-    """Stop the services, if all other voters are in sync. Nodes that are down already cost the cluster nothing.
-
-    But on a full disk, a node is started again and again. Without a quorum, es_service permits its stop only between
-    two starts, and it looks for the node's process only once.
-    """
-    is_down = _recall(task).is_down
-    intent = replace(service.read_intent(task), state="stopped", is_maintenance=not is_down)
-    for _attempt in range(_ATTEMPTS if is_down else 0):
-        try:
-            return service_calls.bring(task, replace(intent, wait_s=0))
-        except ModuleFailed as failure:  # noqa: PERF203 -- each attempt takes seconds
-            if _WHILE_STARTING.isdisjoint(failure.result.get("codes", ())):
-                break
+    """Stop the services, if all other voters are in sync. Nodes that are down already cost the cluster nothing."""
+    intent = replace(service.read_intent(task), state="stopped", is_maintenance=not _recall(task).is_down)
     return service_calls.bring(task, intent)
 
 

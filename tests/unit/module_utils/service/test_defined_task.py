@@ -11,6 +11,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import defined_task
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 from tests.doubles.gossip.clusters import ask
 
@@ -21,55 +22,56 @@ def make_stop_request(*, check_mode: bool = False) -> MagicMock:
     return MagicMock(state="stopped", check_mode=check_mode, timeout=0, cluster=cluster, replaces=None)
 
 
+def find_stopped_nodes(monkeypatch: pytest.MonkeyPatch, request: MagicMock, *seen: Stop) -> Stop:
+    """Run the task while the service's nodes are these in turn, and return those on which its stop is decided."""
+    running = MagicMock(effective=None, nodes=MagicMock(side_effect=seen))
+    control, found = Control(running), []
+    control.bring_to = lambda *_given: found.append(control.find_running_nodes())
+    monkeypatch.setattr(defined_task, "_make_control", MagicMock(return_value=control))
+    monkeypatch.setattr(defined_task, "_refuse_stop_for_good", MagicMock())
+    defined_task.run(request, MagicMock(), MagicMock())
+    return found[0]
+
+
+STARTING, EXITED = Stop("es-orders", (frozenset(),)), Stop("es-orders", ())
+
+
+def test_a_node_that_keeps_exiting_is_stopped_although_its_next_start_follows(monkeypatch: pytest.MonkeyPatch) -> None:
+    request = make_stop_request()
+    request.timeout = 60
+    assert find_stopped_nodes(monkeypatch, request, STARTING, EXITED, STARTING) == EXITED
+    request.make_peers.return_value.sweep.assert_not_called()
+
+
 @pytest.mark.parametrize(
-    ("state", "hold", "maintenance", "looks"),
+    ("state", "hold", "maintenance", "check_mode"),
     [
-        ("stopped", "move_data", False, 2),
-        ("stopped", "move_data", True, 0),  # an ordinary turn, whose node is not expected to exit
-        ("stopped", "restore", False, 0),
-        ("started", "move_data", False, 0),
+        ("stopped", "move_data", True, False),  # an ordinary turn, whose node is not expected to exit
+        ("stopped", "move_data", False, True),
+        ("stopped", "restore", False, False),
+        ("started", "move_data", False, False),
     ],
 )
-def test_only_the_stop_of_a_node_that_is_down_waits_for_its_exit(
-    state: str, hold: str, maintenance: bool, looks: int
+def test_no_other_task_waits_for_the_exit(
+    monkeypatch: pytest.MonkeyPatch, state: str, hold: str, maintenance: bool, check_mode: bool
 ) -> None:
-    request = MagicMock(
-        state=state, check_mode=False, timeout=60, cluster=MagicMock(hold=hold, maintenance=maintenance)
-    )
-    running = MagicMock()
-    running.nodes.side_effect = [MagicMock(nodes=("a node",)), MagicMock(nodes=())]
-    defined_task._await_exit_if_down(request, running, None)
-    assert running.nodes.call_count == looks
+    request = make_stop_request(check_mode=check_mode)
+    request.configure_mock(state=state, timeout=60, config="", cluster=MagicMock(hold=hold, maintenance=maintenance))
+    assert find_stopped_nodes(monkeypatch, request, STARTING, EXITED) == STARTING
 
 
 @pytest.mark.parametrize(("state", "is_refused"), [("Follower", True), ("Initializing", False)])
 def test_a_node_that_has_joined_instead_of_exiting_is_not_stopped(
     monkeypatch: pytest.MonkeyPatch, state: str, is_refused: bool
 ) -> None:
-    cluster = ClusterView(ask("Leader", state, "Follower"), 3)
-    request, control = make_stop_request(), MagicMock()
+    cluster, request = ClusterView(ask("Leader", state, "Follower"), 3), make_stop_request()
     request.make_peers.return_value.sweep.return_value = cluster
-    control.running.nodes.return_value = Stop("es-orders", (cluster.nodes[1].addresses,))
-    monkeypatch.setattr(defined_task, "_make_control", MagicMock(return_value=control))
-    monkeypatch.setattr(defined_task, "_refuse_stop_for_good", MagicMock())
+    stop = Stop("es-orders", (cluster.nodes[1].addresses,))
     with pytest.raises(ServiceError, match="has joined") if is_refused else contextlib.nullcontext():
-        defined_task.run(request, MagicMock(), MagicMock())
-    assert control.bring_to.called is not is_refused
+        assert find_stopped_nodes(monkeypatch, request, stop) == stop  # whose stop the cluster must permit
 
 
-def test_a_dry_run_does_not_wait_for_the_exit() -> None:
-    request, running = make_stop_request(check_mode=True), MagicMock()
-    defined_task._await_exit_if_down(request, running, None)
-    running.nodes.assert_not_called()
-
-
-def test_a_node_that_has_exited_is_stopped_without_asking_the_others() -> None:
-    request, peers = make_stop_request(), MagicMock()
-    defined_task._await_exit_if_down(request, MagicMock(nodes=lambda: Stop("es-orders", ())), peers)
-    peers.sweep.assert_not_called()
-
-
-def test_a_node_without_peers_is_not_taken_to_have_joined() -> None:
-    request, running = make_stop_request(), MagicMock()
-    defined_task._await_exit_if_down(request, running, None)
-    running.nodes.assert_called_once()
+def test_a_node_without_peers_is_not_taken_to_have_joined(monkeypatch: pytest.MonkeyPatch) -> None:
+    request = make_stop_request()
+    request.make_peers.return_value = None
+    assert find_stopped_nodes(monkeypatch, request, STARTING) == STARTING

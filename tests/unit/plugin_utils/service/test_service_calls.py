@@ -37,12 +37,6 @@ def test_a_playbook_can_refuse_the_operators_consent_to_an_outage() -> None:
     assert build(Intent("stopped", override=""), stop_cluster="orders")["cluster"]["override"] == ""
 
 
-def test_a_playbook_can_replace_the_operators_wait() -> None:
-    assert "wait" not in build(Intent("stopped"))["cluster"]
-    assert build(Intent("stopped"), stop_wait=120)["cluster"]["wait"] == 120
-    assert build(Intent("stopped", wait_s=0), stop_wait=120)["cluster"]["wait"] == 0
-
-
 def test_consent_for_a_host_holds_only_there() -> None:
     task = make_task({"start_empty": "es2,es11", "release_hold": "es1", "stop_wait": "2m", "stop_cluster": "orders"})
     consent = service_calls.read_consent(task.variables, task._templar)

@@ -12,7 +12,6 @@ from ansible import constants
 from ansible.errors import AnsibleActionFail
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import move_data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs, step
@@ -160,32 +159,6 @@ def test_only_a_host_that_is_down_moves_without_a_turn_and_without_waiting_for_t
     run("stop", task)
     intent = bring.call_args.args[1]
     assert (intent.state, intent.is_maintenance) == ("stopped", not is_down)
-
-
-def refuse(code: str) -> ModuleFailed:
-    return ModuleFailed({"failed": True, "msg": "not stopped", "codes": [code]})
-
-
-@pytest.mark.parametrize("code", ["no-majority", "not-a-member"])
-def test_a_node_that_keeps_exiting_is_stopped_between_two_starts(task: Values, bring: mock.Mock, code: str) -> None:
-    run("survey", task, absence="down")
-    bring.side_effect = [refuse(code), refuse(code), {"changed": True}]
-    assert run("stop", task) == {"changed": True}
-    assert [call.args[1].wait_s for call in bring.call_args_list] == [0, 0, 0]
-
-
-@pytest.mark.parametrize(
-    ("absence", "code", "quick_attempts"),
-    [("down", "no-majority", 10), ("down", "lease-held", 1), ("", "no-majority", 0)],
-)
-def test_a_refusal_that_lasts_is_reported_after_the_usual_wait(
-    task: Values, bring: mock.Mock, absence: str, code: str, quick_attempts: int
-) -> None:
-    run("survey", task, absence=absence)
-    bring.side_effect = refuse(code)
-    assert run("stop", task)["codes"] == [code]
-    intents = [call.args[1] for call in bring.call_args_list]
-    assert [(each.wait_s, each.override) for each in intents] == [*[(0, None)] * quick_attempts, (None, None)]
 
 
 @pytest.mark.parametrize(("absence", "is_started"), [("", True), ("hung", False), ("down", False)])
