@@ -12,6 +12,8 @@ import zipfile
 from pathlib import Path
 
 import yaml
+from ansible import release as ansible_release
+from packaging.version import Version
 
 from tests.doubles.hosts.company import ADDRESSES, HOME, SUDO_PASSWORD, Company, Played, machine, on, run, serve_storage
 from tests.plays.as_printed import DEPLOY, REPOSITORY, read_inventory, read_repository_variables
@@ -149,11 +151,12 @@ def sudo_rs() -> None:
     # The names that the two programs have on Ubuntu 26.04.
     on("es1", f"{INSTALL} sudo-rs; command -v sudo.ws || ln -s /usr/bin/sudo /usr/local/bin/sudo.ws")
     on("es1", "ln -s /usr/lib/cargo/bin/sudo /usr/local/bin/sudo; sudo --version 2>&1 | grep sudo-rs")
-    advice = "ansible_become_exe: sudo.ws"
-    operator.be_refused(advice, status=4)
-    status = operator.play("status", status=2)
-    assert status.says(advice), status.text
-    operator.set(**yaml.safe_load(advice))
+    if Version(ansible_release.__version__) < Version("2.20"):  # later ones recognize its prompt
+        advice = "ansible_become_exe: sudo.ws"
+        operator.be_refused(advice, status=4)
+        status = operator.play("status", status=2)
+        assert status.says(advice), status.text
+        operator.set(**yaml.safe_load(advice))
     operator.play("site", "--check")
 
 

@@ -27,8 +27,8 @@ _FAULTS = {
 NO_PROMPT = "waiting for privilege escalation prompt"
 FIND_SUDO_RS = "sudo --version 2>&1 | grep sudo-rs"
 SUDO_RS = (
-    "If the host's sudo is sudo-rs, as on Ubuntu 26.04, Ansible does not recognize its password prompt: "
-    "set ansible_become_exe: sudo.ws, which is the original sudo there"
+    "If the host's sudo is sudo-rs, as on Ubuntu 26.04, older releases of Ansible do not recognize its password "
+    "prompt: set ansible_become_exe: sudo.ws, which is the original sudo there"
 )
 _OLDEST_PYTHON = (3, 9)
 _PRINT_PYTHON = """-c 'import sys; print("Python %d.%d.%d " % sys.version_info[:3] + sys.executable)'"""
