@@ -12,9 +12,9 @@ import re
 import shutil
 import signal
 import tempfile
-import threading
 import time
 import typing as t
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -122,15 +122,19 @@ def test_its_end_is_seen_and_so_is_that_of_one_that_was_under_way(start, run_mod
 @pytest.mark.slow  # a scavenge of some seconds has to be caught while it runs, which a busy computer can miss
 @pytest.mark.parametrize("version", ["3.4.0", "24.10.4"])
 def test_a_restart_cuts_it_off_and_it_is_begun_again(start, run_module, version: str) -> None:
-    single, results = start(version, 3.0), []
-    thread = threading.Thread(target=lambda: results.append(run_module("es_scavenge", single.task())))
-    thread.start()
-    until("it has begun", lambda: "started scavenging" in single.said())
-    single.kill()
-    single.start()
-    thread.join(120)
-    assert results[0].get("outcome") == server_scavenge.SUCCESS, results
-    assert "a restart of the node interrupted the scavenge" in results[0]["notes"][0]
+    single = start(version, 3.0)
+
+    def interrupt() -> None:
+        until("it has begun", lambda: "started scavenging" in single.said())
+        single.kill()
+        single.start()
+
+    with ThreadPoolExecutor() as pool:
+        interrupted = pool.submit(interrupt)
+        result = run_module("es_scavenge", single.task())  # a module runs only in the main thread
+        interrupted.result()
+    assert result.get("outcome") == server_scavenge.SUCCESS, result
+    assert "a restart of the node interrupted the scavenge" in result["notes"][0]
     assert single.said().count("started scavenging") == 2
 
 
