@@ -75,7 +75,7 @@ class Transfers:
     def play(self, hosts: str, state: str) -> Played:
         """Let the backup be fetched or received, as playbook scale does; the seconds are those of that task alone."""
         way = (
-            {"run": "seed.fetch", "relay": "backups"}
+            {"run": "seed.fetch", "relay": str(HOME / "backups")}
             if state == "fetched"
             else {"run": "seed.receive", "origin": "es1"}
         )
