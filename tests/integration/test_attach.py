@@ -107,7 +107,7 @@ def test_the_playbooks_change_nothing_of_the_node(db: Path, tmp_path: Path) -> N
     assert "changed=1" not in play("site")
     for name in ("backup", "backup_verify", "verify_data"):
         play(name)
-    play("status", "status_require_backups=true")
+    assert "Last backup verification: " in play("status")
     play("backup_export", f"backup_name=latest export_path={tmp_path}/export")
     assert b"orders" in [event.stream for event in Log(tmp_path / "export").read_events()]
     play("remove", "database_remove_data=cluster1", status=2)
