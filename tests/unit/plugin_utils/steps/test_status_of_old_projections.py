@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import os
 import typing as t
 from unittest.mock import MagicMock
 
@@ -20,7 +21,8 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import he
 from tests.doubles import pages
 from tests.doubles.gossip.server import Act, ScriptedCluster
 
-ADDRESS = "127.1.93.41:2113"
+WORKER = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0")[2:])  # two workers can run tests of this file at once
+ADDRESS = f"127.{WORKER}.93.41:2113"
 LEADER = Target(Endpoint.parse(ADDRESS), "host1/database", "host1")
 FAULTED = {"projections": [{"name": "totals", "status": "Faulted", "stateReason": "a typo"}]}
 

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 import socket
 import typing as t
@@ -31,7 +32,8 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import (
 from tests.doubles import logs, upgrades
 from tests.doubles.gossip.server import Act, ScriptedCluster
 
-ADDRESSES = {"es1": "127.0.93.1", "es2": "127.0.93.2"}
+WORKER = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0")[2:])  # two workers can run tests of this file at once
+ADDRESSES = {"es1": f"127.{WORKER}.93.1", "es2": f"127.{WORKER}.93.2"}
 LEADER, FOLLOWER = (f"{address}:2113" for address in ADDRESSES.values())
 NOT_JSON = 0x27
 KNOWN, UNKNOWN = "secret", "another"
