@@ -66,6 +66,7 @@ class Run:
             "HOME": str(home),
             "NO_COLOR": "1",
             "PYTHONUNBUFFERED": "1",
+            "PWD": os.getcwd(),  # where render and support_bundle write
             "SOAK_RUN": str(folder),
             "ANSIBLE_CALLBACK_PLUGINS": f"{HERE}/callback_plugins:{HERE.parents[1]}/doubles/callback_plugins",
             "ANSIBLE_CALLBACK_RESULT_FORMAT": "yaml",
