@@ -52,12 +52,20 @@ def build_arguments(action: Action, copy_of: str | None = None) -> modules.Distr
     """Return the arguments of es_distribution for the host. Only ``url`` can hold a secret."""
     machine, look = action.plan["hosts"][action.host], get_host_state(action.variables)
     program, wrapper = locate_manager(action), machine.get("wrapper")
+    programs: list[t.Mapping[str, object]] = []
+    if program:
+        programs.append({"src": manager(), "dest": program})
+    elif wrapper:
+        programs.append(wrapper)
+    directories = list(machine["directories"])
+    if lost_home := look.get("lost_home"):
+        directories.append(lost_home)
     return {
         **describe_source(machine["software"], look, copy_of),
         "keep_versions": machine["software"]["keep_versions"],
-        "programs": [{"src": manager(), "dest": program}] if program else [wrapper] if wrapper else [],
+        "programs": programs,
         "config_dir": machine["config_dir"],
-        "directories": list(dict.fromkeys([*machine["directories"], *filter(None, [look.get("lost_home")])])),
+        "directories": list(dict.fromkeys(directories)),
         "owner": machine["user"] or None,
         "group": machine["group"] or None,
     }
