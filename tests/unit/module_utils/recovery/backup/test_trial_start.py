@@ -120,6 +120,13 @@ def test_only_a_node_that_rejects_the_data_fails_the_backup(trial: Trial) -> Non
     assert not trial.refuse("lacks the resources")
 
 
+def test_a_server_that_is_not_installed_is_named(tmp_path: Path) -> None:
+    trial, program = Trial(tmp_path), str(tmp_path / "26.1.0/kurrentd")
+    with pytest.raises(ServiceError, match=r"cannot be run(?s:.*)Check that this version is installed") as caught:
+        trial_start.verify_backup(trial.backup, trial_start.Software(program, "26.1.0"), 30)
+    assert (caught.value.where, trial.backups.read_status(trial.backup.name).failed) == (program, None)
+
+
 def test_a_host_that_lacks_the_key_or_the_version_or_its_share_does_not_fail_the_backup(trial: Trial) -> None:
     trial.exits, trial.backup.keys = [1, 1], {"1": ""}
     assert not trial.refuse("master key")
