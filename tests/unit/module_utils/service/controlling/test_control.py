@@ -580,6 +580,12 @@ def test_the_database_of_a_running_service_is_waited_for_only_if_a_node_was_let_
         assert host.clock.now == seconds
 
 
+def test_a_node_is_not_blamed_for_what_an_earlier_manager_has_printed(host: Host) -> None:
+    printed = "node a failed 3 times in a row\nStopping es...\nStarted es.\nnode b is not started: its disk is full"
+    result = verify(host.make({**TWO_NODES, "listens": False, "printed": printed}))
+    assert result.warnings == ["node b is not started: its disk is full"]
+
+
 def test_a_verification_neither_kills_nor_starts_a_node(host: Host) -> None:
     with expect("left running"):
         verify(host.make({**SILENT, "version": "3.4.0", "printed": GIVES_UP}, check_mode=True))
