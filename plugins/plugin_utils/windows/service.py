@@ -432,6 +432,8 @@ class WindowsService:
 
     def _stop(self, running: servers.Running, permitted: permission.Permission) -> None:
         """Disable the service first: no scheduled task and no recovery of Windows starts it until it is enabled."""
+        if isinstance(permitted, permission.Unstopped):
+            permitted.confirm()
         mode = self._server.found.settings.start_mode
         self._registration.remember_mode()
         commands = [services.set_start_mode(self._name, services.DISABLED), services.stop(self._name)]

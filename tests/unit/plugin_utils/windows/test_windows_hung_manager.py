@@ -11,6 +11,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import answers, services
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.admission import Admission
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import admission, guard
 from tests.unit.plugin_utils.windows.scripted import Scripted, ran
 from tests.unit.plugin_utils.windows.test_windows_service import ALONE, DISABLE, ENABLE, MANAGER, OFF, RUNS, bring, look
@@ -35,6 +36,7 @@ def test_it_runs_on_if_the_cluster_has_come_to_need_its_node(monkeypatch: pytest
     permitted: t.Any = mock.MagicMock(guard.Claimed, is_confirmed=True)
     permitted.send.side_effect = [answers.Ran(2, "2186"), ServiceError("another node is down")]
     monkeypatch.setattr(guard, "permit", lambda *_given, **_how: mock.MagicMock(__enter__=lambda _self: permitted))
+    monkeypatch.setattr(Admission, "permit_unstopped", lambda _self: None)  # as if it ran a node
     with (
         Scripted(*RUNS, *ALONE, *look("RUNNING", pid=MANAGER), ENABLE) as there,
         pytest.raises(ServiceError, match="another node is down"),

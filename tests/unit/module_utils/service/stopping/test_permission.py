@@ -790,6 +790,22 @@ def test_a_rollback_asks_again_for_a_node_in_sync(sweeps, monkeypatch, was_stopp
         permitted.keep()
 
 
+def test_a_node_that_has_joined_during_a_pause_is_not_stopped_if_the_quorum_needs_it(sweeps, boottime, monkeypatch):
+    WaitedTime(monkeypatch)
+    permitted, sweeps[0][:] = unstopped(hold="move_data"), [ONE_DOWN]
+    permitted.confirm()
+    assert (permitted.is_confirmed, sweeps[1]) == (True, [])
+    boottime.now += permission.FRESH_S + 1
+    with pytest.raises(ServiceError, match="no-majority"):
+        permitted.confirm()
+    assert not permitted.is_confirmed
+    sweeps[0][:] = [ONLY_FIRST]
+    permitted.confirm()
+    looks = len(sweeps[1])
+    permitted.confirm()
+    assert (permitted.is_confirmed, len(sweeps[1])) == (True, looks)
+
+
 @pytest.mark.parametrize(("seen", "is_refused"), [(WHOLE, True), (ONLY_FIRST, False)])
 def test_only_the_rollback_of_a_node_in_sync_needs_the_lease(sweeps, lent, seen, is_refused):
     sweeps[0][:] = [WHOLE]
