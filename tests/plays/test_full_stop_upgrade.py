@@ -97,7 +97,8 @@ def test_no_node_stops_if_one_host_cannot_record_the_full_stop(site: Site) -> No
     (site.lab / "node2" / mark).mkdir()
     before = site.processes("eventstored")
     try:
-        assert ".full-stop" in site.refused(UPGRADE, *NAMED)
+        failed = site.play(UPGRADE, *NAMED)  # it has prepared the new version's files by then
+        assert (failed.returncode, ".full-stop" in failed.stdout) == (2, True), failed.stdout
         assert site.processes("eventstored") == before
     finally:
         (site.lab / "node2" / mark).rmdir()

@@ -263,7 +263,8 @@ def with_wrong_seeds() -> None:
     cluster.play(cluster.make_task("restarted"))
     assert cluster.is_whole()
     cluster.execute("ansible-playbook", "eventstore.cluster.adopt")
-    cluster.execute("ansible-playbook", "eventstore.cluster.status", "-i", "adopted.yml")
+    keeps_password = ("-e", "eventstore_admin_password=changeit")
+    cluster.execute("ansible-playbook", "eventstore.cluster.status", "-i", "adopted.yml", *keeps_password)
 
 
 def with_a_consumer_that_hangs() -> None:

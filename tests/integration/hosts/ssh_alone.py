@@ -103,7 +103,9 @@ def install_by_hand(company: Company) -> ssl.SSLContext:
             on(name, f"install -D -o eventstore -m 600 /dev/stdin /etc/eventstore/{path}", text)
         on(name, "systemctl enable -q --now eventstore")
     until("the packaged nodes have a leader", is_whole)
-    return ssl.create_default_context(cadata=certificates.authority().certificate_pem.decode())
+    trust = ssl.create_default_context(cadata=certificates.authority().certificate_pem.decode())
+    trust.verify_flags &= ~ssl.VERIFY_X509_STRICT  # this CA has no key usage, like many that are made by hand
+    return trust
 
 
 def a_running_cluster(company: Company) -> None:
@@ -215,7 +217,8 @@ def lose_machines(company: Company, inventory: str) -> None:
         assert re.search(r"(machine-unreachable|not-looked-at): es1", hung.text), hung.text
         assert re.search(r"^es2 ", hung.text, re.MULTILINE), hung.text
         assert hung.seconds < healthy.seconds + HUNG_HOST_S
-        assert "sudo" not in run("sh", "-c", f"ps -u {OPERATOR} -o args || true")
+        left = run("sh", "-c", f"ps -u {OPERATOR} -ww -o pid,ppid,stat,etime,args || true")
+        assert "sudo" not in left, left
         machine("thaw", "es1")
         until("es1 is back", is_whole)
 
