@@ -44,3 +44,17 @@ def test_data_move_to_the_planned_directories_also_after_a_kill(cluster: Site) -
     assert cluster.files() == cluster.deployed
     for host in HOSTS:
         shutil.rmtree(cluster.lab / host / "moved")
+
+
+@pytest.mark.slow
+def test_the_data_of_a_stopped_cluster_move_and_all_nodes_start(cluster: Site) -> None:
+    event = str(uuid.uuid4())
+    wait_for(lambda: append(cluster.nodes[0], event) == 201)
+    cluster.done("playbooks/stop.yml", "-e", "stop_cluster=cluster1")
+    cluster.done(MOVE, "-e", json.dumps({"eventstore_data_dir": "{{ lab_machine }}/larger"}))
+    wait_for(lambda: has_full_cluster(cluster.net))
+    assert all(event in stored(address) for address in cluster.nodes)
+    assert len(list(cluster.lab.glob("node*/larger/writer.chk"))) == len(HOSTS)
+    cluster.done(MOVE)
+    for host in HOSTS:
+        shutil.rmtree(cluster.lab / host / "larger")
