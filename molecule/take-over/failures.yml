@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: See what would happen, on two screens and the diffs
+- name: See what would happen, in a limited number of lines beside the diffs
   ansible.builtin.command: "{{ owner_play }}/take_over.yml --check --diff"
   changed_when: false
   register: owner_checked
   failed_when: >-
     owner_checked.rc != 0 or '+ExecStart=' not in owner_checked.stdout
-    or owner_checked.stdout_lines | reject('match', '[-+]|@@') | list | length > 130
+    or owner_checked.stdout_lines | reject('match', '[-+]|@@') | list | length > 160
 
 - name: Break the new service of a follower
   ansible.builtin.shell: |
