@@ -7,6 +7,7 @@ It differs only at one instant of a clock:
   - "stopping/permission.ClusterPermission.decide: becomes `time.monotonic() - rests_since > self._rest_s`"
   - "stopping/permission.ClusterPermission.confirm: becomes `now() - self._asked_at < FRESH_S`"
   - "stopping/permission.ClusterPermission.renew: becomes `time.monotonic() - self._renewed >= LEASE_S / 3`"
+  - "stopping/permission.Unstopped.confirm: becomes `now() - self._seen_at >= FRESH_S`"
 It changes only the times that the result reports:
   - "stopping/permission.ClusterPermission.confirm: skips `self._watch.stop(time.monotonic())`"
 A node that has answered has a target and a view:

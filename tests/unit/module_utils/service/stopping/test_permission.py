@@ -840,6 +840,7 @@ def test_a_node_that_the_quorum_needs_is_kept_down_for_no_longer_than_an_electio
         pytest.param({"whole": True}, id="a stop that is repeated"),
         pytest.param({"maintenance": True, "override": "c"}, id="a confirmed outage"),
         pytest.param({"maintenance": True, "stop": Stop("es", ())}, id="only a manager"),
+        pytest.param({"maintenance": True, "endpoints": []}, id="no endpoints"),
         pytest.param({"maintenance": True, "cluster_size": 1, "stop": replace(NODE2, cluster_size=1)}, id="single"),
     ],
 )
@@ -847,6 +848,21 @@ def test_other_nodes_that_are_down_need_nobody(sweeps, given):
     sweeps[0][:] = [ONLY_FIRST]
     unstopped(**given).keep_down()
     assert sweeps[1] == []
+
+
+def test_a_service_without_nodes_and_without_a_cluster_is_stopped_unasked():
+    permitted = permission.Unstopped(None, lambda: NODE2, waits=True)
+    permitted.keep_down()
+    permitted.keep()
+    assert (permitted.is_confirmed, permitted.warnings) == (True, [])
+
+
+@pytest.mark.parametrize(("given", "in_files"), [(1, 3), (3, None)])
+def test_the_larger_size_tells_whether_a_node_that_is_down_is_a_single_one(sweeps, given, in_files):
+    sweeps[0][:] = [ONLY_FIRST]
+    stop = replace(NODE2, cluster_size=in_files)
+    with pytest.raises(ServiceError, match="no-majority"):
+        unstopped(maintenance=True, cluster_size=given, stop=stop, waits=False).keep_down()
 
 
 # -- nodes that are in sync, and acknowledge no write ------------------------------------------------------------------
