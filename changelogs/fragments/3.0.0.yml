@@ -162,3 +162,5 @@ bugfixes:
   - With ``BatchMode`` and Debian's ssh, a host without power is noticed after 70 seconds, and not after 20 minutes.
   - A value of ``omit`` counts as not set, and JSON text works for each variable that is a list or a dictionary.
   - es_service - a voter could be refused as one too many if a read-only replica started at the same moment.
+  - es_service - if the task was paused, a node that kept exiting could rejoin and then be stopped, although the quorum needed it.
+  - es_service - old messages of a manager could make a running node count as failed, which blocked ``move_data``.
