@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import posixpath
+import re
 import shutil
 import typing as t
 
@@ -126,7 +127,10 @@ def _return_after_a_restore(cluster: Cluster, host: Host) -> None:
         get_out(cluster, without, _are_in_sync(cluster, others))
         host.boot()
         cluster.play("status")
-        if not any(host.name in advice.discards for advice in read_advice(cluster.runs[-1].output)):
+        said = cluster.runs[-1].output
+        is_other = any(host.name in advice.discards for advice in read_advice(said))
+        has_joined = re.search(rf"history-not-recorded: .*\b{host.name}\b", said)  # it was faster than status
+        if not (is_other or has_joined):
             cluster.note([Finding("advice", f"status does not name {host.name}, which was declared lost and is back")])
         _reinstall(cluster, [host])
         get_out(cluster, Command("replace", ("-e", f"lost={host.name}")), _are_in_sync(cluster))
