@@ -164,3 +164,4 @@ bugfixes:
   - es_service - a voter could be refused as one too many if a read-only replica started at the same moment.
   - es_service - if the task was paused, a node that kept exiting could rejoin and then be stopped, although the quorum needed it.
   - es_service - old messages of a manager could make a running node count as failed, which blocked ``move_data``.
+  - scavenge - failed instead of beginning again if the node exited between two of the requests for its progress.

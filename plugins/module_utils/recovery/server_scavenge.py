@@ -286,7 +286,7 @@ class Scavenge:
         """Return RUNNING, or how the scavenge has ended. Raise ServiceError if the node stays silent for too long."""
         now = time.monotonic()
         try:
-            process = self._identify_process()
+            return self._ask_outcome(now)
         except GossipError as error:
             if now - self._seen > BACK_S:
                 raise ServiceError(
@@ -295,15 +295,20 @@ class Scavenge:
                     hint="A scavenge stops when its node exits. Read its log, start the node, and run this again",
                 ) from None
             return RUNNING
-        if process != self._process:
+
+    def _ask_outcome(self, now: float) -> str:
+        """Return the state of the scavenge. Raise GossipError if the node fails to answer any of the requests."""
+        if self._identify_process() != self._process:
             return CUT_OFF
         if self._traits.scavenge == server_traits.BY_LOG:
             return self._read_outcome_from_files(now)
-        self._seen = now
         if self._traits.scavenge == server_traits.BY_CURRENT:
-            return RUNNING if self._id and self.current() == self._id else ENDED
-        last = self._admin.ask(self._node, f"{PATH}/last")
-        return _RESULTS.get(last["scavengeResult"], FAILED) if last["scavengeId"] == self._id else ENDED
+            outcome = RUNNING if self._id and self.current() == self._id else ENDED
+        else:
+            last = self._admin.ask(self._node, f"{PATH}/last")
+            outcome = _RESULTS.get(last["scavengeResult"], FAILED) if last["scavengeId"] == self._id else ENDED
+        self._seen = now
+        return outcome
 
     def _read_outcome_from_files(self, now: float) -> str:
         """Tell the state of a scavenge from the node's log and temporary files, for versions that do not report it."""

@@ -45,7 +45,7 @@ class Server:
         self.now, self.id, self.ends = 0, "", -1
         self.stats: dict[str, object] | None = {"proc": {"id": 1, "startTime": 0}}
         self.options: list[dict[str, str]] = []
-        self.silence = range(0)
+        self.silence, self.still_answers = range(0), list[str]()
         self.events: dict[int, t.Callable[[], object]] = {}
         self.requests: list[int] = []
         self.deleted: list[str] = []
@@ -68,7 +68,7 @@ class Server:
         return SimpleNamespace(status=200, body=json.dumps({"scavengeId": self.id}).encode())
 
     def ask(self, _node: object, path: str) -> object:
-        if self.now in self.silence:
+        if self.now in self.silence and path not in self.still_answers:
             raise GossipError("no answer")
         stats = self.stats and {**self.stats, "sys": {"cpu": self.now}}
         answers: dict[str, object] = {"/stats": stats, "/info/options": self.options}
@@ -166,8 +166,17 @@ def test_a_scavenge_is_started_again_after_two_restarts_at_most(
     assert (work.run(keep_alive), len(work.notes)) == (outcome, len(restarts))
 
 
-def test_a_silent_node_gets_ten_minutes_from_its_last_answer(server: Server) -> None:
-    server.silence = range(3, 2000)
+@pytest.mark.parametrize("version", [BY_CURRENT, BY_LAST])
+def test_a_node_that_exits_between_two_requests_is_awaited(server: Server, version: str) -> None:
+    server.silence, server.still_answers, server.events[2] = range(1, 2), ["/stats"], server.restart
+    work = server.connect(version)
+    assert work.run(keep_alive, sync_only=True) in ("success", "ended")
+    assert work.notes == ["a restart of the node interrupted the scavenge, which needs a new start"]
+
+
+@pytest.mark.parametrize("still_answers", [[], ["/stats"]])
+def test_a_silent_node_gets_ten_minutes_from_its_last_answer(server: Server, still_answers: list[str]) -> None:
+    server.silence, server.still_answers = range(3, 2000), still_answers
     with pytest.raises(ServiceError, match="has not answered for 600 s"):
         server.connect().run(keep_alive)
     assert server.now == 603
