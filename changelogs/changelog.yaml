@@ -243,7 +243,7 @@ releases:
           host, and ``es_gossip.followers`` lists the other hosts that are in sync.
         - status - prints one problem for each node that is down, which is the cause.
           The symptoms keep their codes in ``es_gossip.problems``.
-      release_summary: "In this release, the shortest way is the safe one. A new cluster\
+      release_summary: "Commit ``98b6bb1c``. In this release, the shortest way is the safe one. A new cluster\
         \ gets its own passwords and, from server 20.6 on, its own CA. Many\nruns\
         \ that could lose or expose events are refused. Backups and the files on the\
         \ hosts stay readable. `Limits <docs/docsite/rst/limits.rst>`__\nhas the known\

@@ -26,6 +26,7 @@ COMMITS = {
     "2.10.0": "876b5989",
     "2.11.0": "d4c8bd11",
     "2.12.0": "2965c02c",
+    "3.0.0": "98b6bb1c",
 }
 _PARTS = ("es_manager", "galaxy.yml", "meta", "playbooks", "plugins", "roles")
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The playbooks keep the replication port of 5.0 closed, from a cluster of the last release to its removal."""
+"""The playbooks keep the replication port of 5.0 closed, from a cluster of 2.12.0 to its removal."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from tests.support import releases
 from tests.support.lab_site import OPEN
 
 pytestmark = test_hosts.pytestmark
-PREVIOUS, EARLIER_TREE = list(releases.COMMITS)[-1], "/run/earlier"
+PREVIOUS, EARLIER_TREE = "2.12.0", "/run/earlier"  # the last release that left the port open
 UNIT, TABLE = "firewall-es-cluster1.service", "table inet eventstore-es-cluster1"
 VARIABLES = {
     "ansible_connection": "lab_machine",
@@ -76,7 +76,7 @@ def cluster() -> t.Iterator[Cluster]:
         box.end()
 
 
-def test_a_cluster_of_the_last_release_gets_the_table_while_it_runs_and_keeps_it(cluster: Cluster) -> None:
+def test_a_cluster_of_an_earlier_release_gets_the_table_while_it_runs_and_keeps_it(cluster: Cluster) -> None:
     releases.read_files(PREVIOUS, "galaxy.yml")  # skips the test in a shallow clone
     archive = (
         f"git -C {ROOT} archive {releases.COMMITS[PREVIOUS]} collections {' '.join(releases.list_parts(PREVIOUS))}"
