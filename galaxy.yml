@@ -2,7 +2,7 @@
 ---
 namespace: eventstore
 name: cluster
-version: 3.0.0
+version: 4.0.0-dev
 readme: README.md
 authors:
   - The eventstore.cluster founders
