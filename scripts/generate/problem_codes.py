@@ -55,7 +55,6 @@ A code has several severities if it is reported in several situations.
 
 ADVICE_HEAD = '''\
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The problem codes of a cluster, by severity. Written by scripts/generate/problem_codes.py, from problem_codes.yml."""
 
 from __future__ import annotations

@@ -289,15 +289,6 @@ def test_all_shared_code_is_in_an_area(top: str) -> None:
     assert found["plugin_utils"] <= set(LAYERS)
 
 
-def sources() -> list[Path]:
-    return [path for top in UTILS for path in (ROOT / "plugins" / top).rglob("*.py") if path.stat().st_size]
-
-
-def test_shared_code_is_marked_as_private() -> None:
-    mark = "# Private to this collection: may change in any release."
-    assert [name_of(path) for path in sources() if mark not in path.read_text(encoding="utf-8").splitlines()[:3]] == []
-
-
 def package_of(dotted: str) -> str:
     """Return the package of a module in module_utils, or the kind of any other plugin.
 

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The facts about a node's files that are needed by code which reads no database itself."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Which functions the controller may call on a host in a dry run."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """A host, which is an IP address or a name, and a port."""
 
 from __future__ import annotations

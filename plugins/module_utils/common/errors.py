@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Problems and errors of the collection, all with a place and a remedy.
 
 A ``Problem`` is reported, an ``EventStoreError`` is raised; an error that stands for problems has their codes.

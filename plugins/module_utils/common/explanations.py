@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Tells the operator why a node, a source or a file was chosen or passed over.
 
 The code that decides calls ``explain``. A playbook shows the lines with -v, and a timer writes them to the journal.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Keys of a dictionary that the collection does not define, each with the key that was probably meant."""
 
 from __future__ import annotations

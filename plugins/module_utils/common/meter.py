@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Measures the progress of long operations, and ends read-only work when the operator interrupts the playbook.
 
 An operation opens a ``step``, and the loops that read or copy call ``advance``. A module cannot print while it runs, so

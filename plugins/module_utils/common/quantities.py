@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The one grammar of durations, and the one of sizes. ``database/log/points.py`` has that of times."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Quorum arithmetic: how many database nodes have to agree, and when a split brain becomes possible.
 
 A node counts votes and acknowledgements by its ClusterSize alone, and no node compares sizes with

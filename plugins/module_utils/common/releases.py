@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The series that the vendor has released, one row each.
 
 Known versions, examples in hints, dates of support, and the stations and hops of upgrades follow from this table.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Recognizes values that may be secrets, and masks them in arguments and results."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Parts of messages: lists of names, shortened or grouped by what is said of them, and advice that several share."""
 
 from __future__ import annotations

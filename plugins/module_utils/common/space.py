@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Free space for databases. A node allocates its whole next chunk at once, and exits if that does not fit."""
 
 from __future__ import annotations

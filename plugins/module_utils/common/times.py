@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The two forms in which files and results state a time, both in UTC and to the second."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Versions as the vendor numbers releases, and ranges of them."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """A server's addresses: where it listens, what it advertises, and to which Host headers it answers.
 
 The three are equal only without NAT. ``options`` maps names to values: those of a plan, or all

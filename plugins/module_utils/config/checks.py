@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Refuses options and values that the server would misread, before they are written."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The file cluster.secrets, in which each Linux host keeps what was generated for its cluster.
 
 Its first line is the login as USER:PASSWORD, so that ``head`` shows no more than that. A JSON object follows.

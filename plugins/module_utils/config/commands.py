@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The command lines of the nodes that a manager is to start: checked, and written as its watchdog file."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """A configuration file: read as the server reads it, and written in the simplest form that it reads."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The options that a server works with, and where each value comes from: what its layers say, joined."""
 
 from __future__ import annotations

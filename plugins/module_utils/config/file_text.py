@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The text of a server's configuration file, decoded as the server decodes it.
 
 The servers use the StreamReader of .NET. A byte order mark chooses UTF-8, UTF-16 or UTF-32. Any other file is UTF-8, in

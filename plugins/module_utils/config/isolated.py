@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The options of a node that runs without its cluster, on a copy of the data."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The layers of servers from 21.6 on: a YAML file, the environment, the command line.
 
 Measured on 23.10.6, 24.10.4 and 26.1.0. In the environment each variable with the prefix is an option, also an empty

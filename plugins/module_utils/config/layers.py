@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The four layers: defaults < configuration file < environment < command line, decided as the server decides.
 
 The functions below read those of servers up to 21.2; ``keyed`` those of later ones.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the secrets that a host still has when its services and their configuration files are removed.
 
 It deletes nothing. A file is removable only if the collection has written it and the controller can replace it.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Every option that database nodes have or had: the arguments of ``Option``. From scripts/generate/options.yml.
 
 It is JSON, as a table in Python takes several times as long to load, which each task does.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Every option of database nodes and of managers: name, type, default, spellings.
 
 Those of database nodes are in ``node_options_generated``.

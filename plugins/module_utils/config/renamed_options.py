@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Options of other versions: what this one calls them, and what to say of those that it does not have."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Changes settings within a section of a configuration file, such as ``Licensing``, and keeps all other text."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Compares gossip seeds without their order, which follows that of the inventory and means nothing to a server."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds a setting of a node, such as ``Archive.Enabled``, in every place from which the server reads it.
 
 From 24.6 on these are its file, ``config/*.json``, the environment and the command line. Case never counts; in all but

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Checks whether a server starts with its options.
 
 Measured on 3.4.0, 4.0.3, 23.10.6, 24.10.4 and 26.1.0; more is in Program.cs and VNodeBuilder.cs up to 5.x.

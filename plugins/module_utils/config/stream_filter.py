@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The option that turns off the stream existence filter, which servers have from 21.10 on.
 
 A running node adds a stream to that filter only when it sees event 0 (LogV2StreamNameIndex.cs). So a node that has

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds values that a server accepts silently, and that no operator can have meant."""
 
 from __future__ import annotations

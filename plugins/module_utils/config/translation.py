@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Options under the names of other versions, as a server from 20.6 on has them.
 
 An inventory serves the version that runs and the one to upgrade to. Measured: a file of 22.10 with a TCP port does not

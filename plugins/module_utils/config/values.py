@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Converts the string of an option to its value, as the server does."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The watchdog file: one line ``# <command line>`` for each database node that a manager starts.
 
 Known are three shipped spellings: ``# --config X``, ``#--config X`` and ``#--config=X``. How the vendor's manager

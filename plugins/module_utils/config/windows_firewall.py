@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The two rules that a machine needs in the firewall of Windows, and what the firewall says about them.
 
 The rules name ports and no program: up to 5.x http.sys holds the HTTP ports, and each version has another path.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The text of a configuration file: written, changed option by option, and shown without its secrets."""
 
 from __future__ import annotations

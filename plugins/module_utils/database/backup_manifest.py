@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads and writes ``backup.json``, which describes a backup and lists its files."""
 
 from __future__ import annotations

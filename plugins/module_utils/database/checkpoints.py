@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Parses the checkpoints of a database: files of 8 bytes, each with a position in the log or another number."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Compares the chunks that are inspected or cut with their checksums. A record alone does not show a changed byte."""
 
 from __future__ import annotations

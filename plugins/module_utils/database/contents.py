@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Knows the files of a database that a backup needs, the order in which to read them, and when a copy is complete.
 
 Measured on 3.4.0, 4.1.4, 23.10.6, 24.10.4 and 26.1.0: a node starts with a copy whose ``.chk`` files were read before

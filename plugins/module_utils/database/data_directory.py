@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The files of a database: their names, and ``DataDirectory``, which lists its chunks and its subdirectories.
 
 ``find`` sums up a database for the checks before a start.

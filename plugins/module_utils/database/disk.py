@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The files of one machine, as backups and restores use them. The order of their steps is written over ``Disk``.
 
 ``LocalDisk`` is the Linux machine that runs this code. ``plugin_utils/windows/disk.py`` is a Windows host.

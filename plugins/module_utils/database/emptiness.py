@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Tells a log to which no client has written, as that of a new cluster that waits for its restore."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Names a file of a node or of a backup, wherever its log and its index are."""
 
 from __future__ import annotations

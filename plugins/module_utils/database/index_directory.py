@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Checks on a machine that a node's index has a directory to itself.
 
 At each start a node deletes every file there that its index map does not name; only subdirectories stay (Initialize in

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Rewinds an index to a position in its log, because a rebuild takes hours for each billion events.
 
 Tables are filled in commit order. So the newest ones are dropped, at most one is rewritten without its late entries,

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """How large the tables of an index are, and how long a node takes to build them."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Describes where a log comes from, and finds the position up to which two logs are the same.
 
 Logs part in three ways:

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Moves the data of a stopped node aside, into a subdirectory."""
 
 from __future__ import annotations

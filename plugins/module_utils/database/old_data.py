@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Measures the space that set-aside data and abandoned staging directories hold, for playbook status."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Keeps a node from running with an index that its version misreads: an upgrade sets it aside for a rebuild.
 
 - 3.9 and 4.0 drop the entries of other streams when they merge a table of format 1, which 3.8 and older write

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Decides whether the directories that the inventory names are those of a node, before their files are replaced."""
 
 from __future__ import annotations

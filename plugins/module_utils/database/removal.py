@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Removes the data in directories that an operator names; a mount point stays, and so does a link with its target.
 
 The service's account can change what lies in its own directories. A link is followed only where root or the caller made

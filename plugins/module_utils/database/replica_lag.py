@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads in the log of a voter since when a read-only replica lacks its writes."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The name of a restore, ``BACKUP~POINT@FORK@TIME``, which becomes the history of the restored data."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Records how far the log had grown when its chunks were scavenged, which servers before 22.10 do not.
 
 No record after that position has caused an event to be removed, so a restore to a later point can keep these chunks.

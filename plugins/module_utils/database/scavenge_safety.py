@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Decides which chunks make a log that ends at a cut and has every event that the database had then.
 
 The donor is a log that goes beyond the cut. The base is a backup that ends before it: no later scavenge has touched its

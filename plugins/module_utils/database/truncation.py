@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads truncate.chk: whether a node is about to truncate its log, or would delete all of it.
 
 The server pads a short file with zeros, and truncates the log to that position (measured on 3.4.0 to 26.1.0).

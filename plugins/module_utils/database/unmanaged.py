@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The data of a node that somebody else runs, as in a container. Nothing of the collection is written among them.
 
 A node is unmanaged exactly if its host has a directory for its notes, so the jobs and modules need no option for it.

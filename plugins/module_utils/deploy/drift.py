@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the options of a running node that differ from its plan, and says how to apply the planned ones."""
 
 from __future__ import annotations

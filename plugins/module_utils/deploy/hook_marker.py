@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The file that a host has from before its ``before`` hooks until its ``after`` hooks have succeeded.
 
 It is on the host, because the next run can come from another controller. Its one line names the run that wrote it.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Writes the small files of a deployment that no server reads as its configuration, so that a power cut keeps them."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Collects the support bundle of a machine: logs of a time span, files without secrets, limits of the kernel.
 
 Secrets can be in logs, too: nodes of 3.x write all their options there at each start, passwords among them (measured).

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Names of accounts. In a container a process can have a uid or gid that no account or group has: it goes by number."""
 
 from __future__ import annotations

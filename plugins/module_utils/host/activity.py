@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Tells a node that is opening a large database from one that hangs: it reads, writes and computes.
 
 Before it answers, a node verifies its chunks and may rebuild its index, which takes minutes to hours.

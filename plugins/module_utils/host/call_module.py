@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The module that makes a call on a host. ``plugin_utils/common/host_calls.py`` has it packed with the called file."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Keeps a temporary server from hurting the services of its host: no network, little memory and the lowest priority."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Files without a name, for secrets that a program reads only from a file and that must not reach a disk."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """A server up to 5.x that runs as ``mono EventStore.ClusterNode.exe``, as that of the vendor's archive for Mono does.
 
 The collection's copy of such a server gets a launcher with the name that the program has in all other archives. So

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Ansible sends a module as a zip file of source code. Python compiles each file of it twice, once to learn its name.
 
 In a run that changes nothing, compiling takes longer than the work of a large module. Compiling once cuts the time

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Processes of this machine, read from /proc. A process is known by its pid *and* its start time: pids come again."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Programs of the host, run by code that knows no Ansible.
 
 ``AnsibleModule.run_command`` is not for this: it has no time limit, and it waits for the end of a daemon. Every other

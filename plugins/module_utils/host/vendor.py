@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The vendor's packages of the database on this machine."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """What playbook status finds on a Linux host: its nodes, why they are down, and the results of its scheduled jobs."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads the log of a node or a backup for an operator, and changes nothing. An encrypted log is refused."""
 
 from __future__ import annotations

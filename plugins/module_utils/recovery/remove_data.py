@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Removes the files of databases and of their indexes, which it recognizes by their exact names.
 
 Other files stay with their directory, and so does a directory that is a mount point or is reached through a link.

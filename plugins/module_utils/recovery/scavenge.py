@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Scavenges one node from its machine, if the cluster could do without that node; for a module and for a timer."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Scavenges one node from its machine: checks the space, starts the scavenge, and waits for its result.
 
 A node scavenges itself alone, one run at a time. What it says of a run differs with its version (measured on 3.4.0,

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Chooses the remedies for the author of a handler, who may use no playbook of the collection."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Carries the options of es_service that only the collection uses, as the one option ``internal``.
 
 Ansible shows every option that a module accepts. So the action folds them for the way to the host, and the module

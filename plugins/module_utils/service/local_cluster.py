@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The work of es_gossip_facts for a task without endpoints, which finds them from the database node on this host."""
 
 from __future__ import annotations

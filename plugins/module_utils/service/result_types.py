@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The results of es_service, key by key. The module's page describes those that reach a play."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The states to which a service can be brought, what each takes, and what came of it; the same on Linux and Windows."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The base class of the modules that define something in the database; they run on the controller."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the inventory host of each endpoint that an operator has given by its address alone.
 
 Conditions on gossip facts, the switchover and the check of subscriptions all compare the ``host`` of an endpoint.

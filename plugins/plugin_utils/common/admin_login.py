@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the administrator of the database as whom a task logs in."""
 
 from __future__ import annotations

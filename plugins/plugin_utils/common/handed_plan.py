@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Hands a plan from the step that has made it to the lookup es_planned, and so to the variable preflight_plan.
 
 A plan holds secrets, so it may be in no note, which is a file. Nor may a step return it: callbacks show results, and

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Calls a function of ``module_utils`` on a Linux host, through a module that has only the code which it imports."""
 
 from __future__ import annotations

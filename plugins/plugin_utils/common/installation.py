@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds what is stored inside this collection, where the next update deletes it."""
 
 from __future__ import annotations

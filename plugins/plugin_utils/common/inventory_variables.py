@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads the variables eventstore_* for actions, lookups and tasks, with the types that they have in the plan.
 
 JSON text stands for a list or a dictionary, because INI and Terraform have only strings. ``omit`` means "not set".

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The tasks of a long job, which ``playbooks/tasks/job.yml`` runs in their order.
 
 A job has a table of steps, a function that decides which of them this run needs, and a function that does one.

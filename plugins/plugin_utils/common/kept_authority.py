@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Lets the CA that the hosts keep take the place of the folder ``certificates``, unless the operator has a CA."""
 
 from __future__ import annotations

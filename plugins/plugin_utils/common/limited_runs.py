@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Corrects the advice of a refused start for --limit. To a module, an excluded host looks like one that is lost."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Prints the progress of a module while it runs on a host; ``module_utils/common/meter.py`` is the other end."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The modules that steps run, with the types of the options that they give and of the results that they read.
 
 To use another option or result, add it here. A test compares these types with each module's documentation.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Adds the inventory group of this run to the commands in messages. Without it they would act on another cluster.
 
 Modules do not know the group, so it is added where their messages leave for the operator. So are the

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Carries the problems of a plan in its key ``cluster``, which is all that a module in an operator's play gets."""
 
 from __future__ import annotations

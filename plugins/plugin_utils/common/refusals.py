@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Prints the error that ends one of our playbooks once, as plain text.
 
 Ansible would print it twice for each host, once as JSON, in which a command cannot be pasted. A message that a user's

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Shows lines to the operator while a play runs."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Turns inline ``!vault`` values into strings: up to ansible-core 2.18 they come as objects of another type."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Certificates and keys on the controller: read for the checks, and signed by the operator's own CA.
 
 The work is that of the library ``cryptography``, which ansible-core itself needs. Managed hosts do not need it.

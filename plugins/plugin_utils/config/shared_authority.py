@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Warns if the nodes of two clusters accept each other's certificates.
 
 A node gives all rights, without a password, to any certificate that has a trusted CA and the common name of the nodes.

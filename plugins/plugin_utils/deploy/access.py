@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Applies the inventory's users and default ACL to the cluster of a task, and checks what a new cluster needs."""
 
 from __future__ import annotations

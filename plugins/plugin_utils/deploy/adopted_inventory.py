@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Writes the running servers of hosts as an inventory with which the roles find the cluster unchanged."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """What a deployment and a restore set in the database, once the cluster has quorum."""
 
 from __future__ import annotations

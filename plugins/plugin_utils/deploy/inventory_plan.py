@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Makes the plan of a cluster from the variables that its hosts have in the running task."""
 
 from __future__ import annotations

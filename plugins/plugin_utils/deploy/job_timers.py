@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Gives a Linux host the timers of the inventory's schedules, with the settings from the plan and the variables.
 
 Each function raises ModuleFailed for what goes wrong on the host.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Refuses a secret of the inventory that a later run would not find again, before anything gets it.
 
 A variable that cannot be read is left to the code that needs it, so that a run without the vault goes on.

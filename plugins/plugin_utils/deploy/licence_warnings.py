@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Warns of a licence before a playbook changes anything, because a node validates its key again at each start."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Chooses the next step of playbook scale, and the hosts that must be inspected again for that."""
 
 from __future__ import annotations

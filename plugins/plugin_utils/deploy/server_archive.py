@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Checks the server's archive on the controller, once for all hosts and tasks. Each host checks its own copy again."""
 
 from __future__ import annotations

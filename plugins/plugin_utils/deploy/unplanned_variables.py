@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Checks, before the first change, the variables that the plan leaves out because they need the vault or the host.
 
 A play lists what it sets up in ``preflight_sets_up``. Nothing else is read, so other plays work without the vault.

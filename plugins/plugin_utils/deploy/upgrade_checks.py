@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The checks of an upgrade and of its rollback: before the first change, before each host, and at the end."""
 
 from __future__ import annotations

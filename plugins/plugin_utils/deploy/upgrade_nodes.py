@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The requests that an upgrade sends to the running nodes: who leads, a switchover, and the state of projections."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Inspects a cluster for an upgrade: asks every node, and up to 5.x also scans the log of a follower."""
 
 from __future__ import annotations

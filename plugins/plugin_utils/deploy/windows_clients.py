@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the TCP clients of a node on Windows, in the host's sockets and at the end of the server's logs."""
 
 from __future__ import annotations

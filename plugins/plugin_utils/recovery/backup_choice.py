@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Decides which backup a restore means, among those of the hosts, of the controller and of other storage."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Combines the backups and notes of the hosts, for playbooks status and backups and the HTML report."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The ways to run ``transfer_agent`` on a host, as the user of the task.
 
 Ansible's connections hold all input and output of a command in memory, and read it slowly. So over OpenSSH the bytes

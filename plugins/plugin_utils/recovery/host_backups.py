@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """What the steps about backups read from the plan, the inventory and the cluster."""
 
 from __future__ import annotations

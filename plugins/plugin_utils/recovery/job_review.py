@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Judges the backups and the scheduled jobs of a cluster, for the playbooks status and backups and for upgrades.
 
 A host that has jobs and was not read is asked over HTTP for the metrics of its manager or exporter.

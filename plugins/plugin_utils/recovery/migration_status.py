@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the other cluster of a migration in the inventory, for the playbooks that run on only one of the two."""
 
 from __future__ import annotations

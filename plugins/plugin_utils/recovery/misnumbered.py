@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Words what verify_data has found about the event numbers of the nodes, which mostly have the same events."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Calls ``failover/logs.py`` for the only node of a task's host."""
 
 from __future__ import annotations

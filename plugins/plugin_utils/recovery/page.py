@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The HTML report of a cluster: status first, readable on a phone, without a script and without other files.
 
 ``view`` decides everything that the page says and gives plain data; the template only places it and escapes it.

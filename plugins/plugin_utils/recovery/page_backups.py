@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The HTML report of playbook backups: which backups exist, and to which times the cluster can be restored."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The HTML report of playbook inspect: the writes over time, with deletions, elections and backups marked."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """What the HTML reports share: the banner, the cards of problems, escaping, and writing the file."""
 
 from __future__ import annotations

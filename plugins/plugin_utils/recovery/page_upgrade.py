@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The HTML reports of the plan of an upgrade and of the checks before a hop, with all names of each finding."""
 
 from __future__ import annotations

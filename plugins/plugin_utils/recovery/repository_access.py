@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Lets a module read the repository on a host that playbook site has never set up."""
 
 from __future__ import annotations

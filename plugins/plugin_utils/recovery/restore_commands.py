@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Names the commands that restore all events: below the table of playbook backups, and where latest is refused."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Stops the services of a host for a restore or a clone, and starts them again. Failures raise ModuleFailed."""
 
 from __future__ import annotations

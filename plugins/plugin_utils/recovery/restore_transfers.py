@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Moves the files of a restore: each node gets what it lacks from the nearest source that has it intact."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Copies backups, and the files of restores and repairs, between the controller and the hosts in constant memory.
 
 All of them use one protocol, ``_Transfer``: find out what the receiver lacks, read that from a ``Source``, send it to

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The operations at both ends of a transfer of files. A host gets this file alone, and runs it as a program.
 
 A backup arrives in a directory of its own, which an interrupted transfer leaves for the next one. A file there has its

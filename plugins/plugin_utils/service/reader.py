@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Tells the module who reads its errors, so that it can suggest commands that work with that inventory."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reloads an installed node if its peers accept its certificate files, or are reloaded by the same task.
 
 Ansible does not tell which hosts a handler or a condition selects, so each host enters itself in a note of the run.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Prints how far the nodes are while a restart takes long."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Ends the restarts of a task at the first node that does not come back.
 
 Ansible runs a task on all hosts of a batch, also with any_errors_fatal, and the quorum check alone would let a bad

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Which hosts have a turn in the running playbook, and how far each has come. ``steps/turn.py`` takes the turns."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Builds and makes the calls of es_service for the planned services of a host.
 
 A call has three sources: the plan, the ``Intent`` of the playbook, and the ``Consent`` of the operator.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Lets the stops and long jobs of one controller's user wait for each other.
 
 It is a queue and no safeguard: the lease or the claim keeps stops apart, for everybody, and refuses.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Looks for data on the other hosts before an empty voter starts, if no preflight has.
 
 It only reads files, and needs no Python there: the hosts of later batches have not been prepared yet.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Makes the switchover before the leader's stop, and the canary that measures the pause of writes.
 
 Both run on the controller, so that no module needs the password of the operator. Without a password that the nodes

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Checks the backlogs of persistent subscriptions before a play stops its first node."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Carries a whole backup between the controller and the host of a task, and gives it to a node there."""
 
 from __future__ import annotations

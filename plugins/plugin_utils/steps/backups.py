@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Lists the backups of the hosts for playbook backups. ``restorable.py`` has its other steps."""
 
 from __future__ import annotations

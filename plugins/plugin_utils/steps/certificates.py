@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The steps of the role certificates and of playbook certificates, and the search for secrets after a removal."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The tasks of playbook clone between its plan and its restore: one host makes a copy with this cluster's passwords."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The steps of playbook scale between a single node and a cluster of three. They run no hooks.
 
 ``module_utils/deploy/plan/conversion.py`` chooses them, and says why their order is safe.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The steps of playbook definitions: users, the default ACL, projections and subscriptions, in this order.
 
 All entries are checked against the cluster before the first one is written. With users, the default password of the

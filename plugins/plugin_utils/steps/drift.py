@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Compares the options of running nodes with the plan, and the users and the default ACL with the inventory.
 
 It does not compare secrets, which nodes do not show, or the sections of plugins.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Chooses, checks and records what keeps a lost site or a replaced host out.
 
 The record is the file ``fence.json`` in ``eventstore_config_dir``. Certificates and configuration follow it.

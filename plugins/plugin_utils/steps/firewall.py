@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Keeps the firewall rules for the ports of a host's servers. NAME is eventstore_service_name.
 
 Windows has two rules if eventstore_firewall_clients is set: NAME-peers opens all ports to the other hosts, and

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The steps that only playbook full_stop_upgrade has.
 
 Each host has a mark from when the cluster, with all nodes in sync, is cleared to stop until all hosts have started. A

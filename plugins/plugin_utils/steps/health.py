@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Asks the nodes for what gossip does not show: free disk space, licences, faulted projections and stalled consumers.
 
 A projection counts as faulted after 10 seconds under the same leader, and as stalled if it has work and makes no

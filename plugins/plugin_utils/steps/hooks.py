@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Keeps track of the operator's hooks on one host, so that a later run finishes those that this one cannot.
 
 The steps return ``services_hooks``: the task files by their kind, and whether this run still owes the ``after`` hooks.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The steps of playbook inspect. They need no running server, and the data of events leave a host only in an export."""
 
 from __future__ import annotations

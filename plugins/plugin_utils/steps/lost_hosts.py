@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Checks that all hosts answer, except those that the operator declares lost, and that no lost node could run."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Connects ``recovery/migration/run.py``, which does the steps of playbook migrate, to Ansible.
 
 The plan of the old cluster is in the variable migrate_old_plan, because it has secrets, which no note may hold.

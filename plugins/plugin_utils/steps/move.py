@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The steps of playbook move_data, which copies the data of nodes to their planned directories. The old copy stays.
 
 While a node runs, only the files that it never changes again are copied, which is nearly all of a large database. Its

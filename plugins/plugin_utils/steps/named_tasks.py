@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Lets the task of a public module count as a part of a deployment, if a role marks it with ``__ROLE_deploys``.
 
 Its change then reaches the summary of the play, the diff of a new host is short, and its failure names a missing role.

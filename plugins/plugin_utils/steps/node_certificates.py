@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads, checks and signs the certificates of a plan, and brings them to a host.
 
 They come from the folder eventstore_certificates on the controller, which has the layout of the vendor's

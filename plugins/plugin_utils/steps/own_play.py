@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Guards the work of a role in the operator's own play, which may lack a role or give one its own variables."""
 
 from __future__ import annotations

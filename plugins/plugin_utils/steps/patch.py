@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The steps of playbook patch, and the protection of a host's services from automatic updates."""
 
 from __future__ import annotations

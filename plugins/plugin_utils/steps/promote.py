@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The steps of playbook promote: it reads the logs, decides, prepares the stopped nodes, and gives each its role."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The steps of playbook recover, which starts a cluster without quorum so that no acknowledged write is lost."""
 
 from __future__ import annotations

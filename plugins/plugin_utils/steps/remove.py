@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The steps of playbook remove. Data are deleted only if the operator gives the name of the cluster."""
 
 from __future__ import annotations

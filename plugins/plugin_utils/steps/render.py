@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Writes the configuration files of the plan to a folder of the controller, for a review."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The steps of playbook renew_certificates: trust the new CAs, replace each certificate, and drop the old CAs.
 
 A node reloads its certificates while it runs, so no host takes a turn, and no hook runs.

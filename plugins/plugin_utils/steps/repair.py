@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The steps of playbook repair. ``recovery/repair/run.py`` has the repair of one node, and this file their order."""
 
 from __future__ import annotations

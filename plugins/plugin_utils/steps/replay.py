@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The step of playbook replay_parked. It never reads event data, and needs a user of the group $admins or $ops."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Prints what a playbook has done, or why it fails, in the terminal and as an HTML report.
 
 Any step can end its playbook with ``tell``, ``outcome`` or ``publish``. ``summary.py`` first waits for the cluster.

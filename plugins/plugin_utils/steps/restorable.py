@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds out what could be restored from the repository and from the logs of the hosts. On Windows no log is read."""
 
 from __future__ import annotations

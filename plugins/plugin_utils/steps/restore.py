@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The tasks of playbook restore, which playbook clone has too. ``recovery/restore/steps/schedule.py`` lists most.
 
 The coordinator does all steps that concern data. The others check the hosts, and stop and start the services.

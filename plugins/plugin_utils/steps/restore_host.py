@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Gives the coordinator of a restore or a clone the operator's options, and the host of a running task."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The steps of the playbooks scale and replace. ``convert.py`` has those between a single node and a cluster.
 
 Each round inspects the hosts that may have changed, asks all nodes, chooses one step from that, and takes it. An

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The steps of playbook scavenge. Those with the keyword ``node`` run es_scavenge on that node of their host."""
 
 from __future__ import annotations

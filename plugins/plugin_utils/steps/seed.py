@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Gives a second host the data of a single node, for playbook scale. ``backup``: its directory on the first host."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Stops, starts and restarts the services of a host. Each step returns ``services_results``."""
 
 from __future__ import annotations

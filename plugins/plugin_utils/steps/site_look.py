@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The inspection of a Linux host in playbook site and the role deploy, which saves their later steps two calls.
 
 Both inspect the host anew before each deployment. Other roles and playbooks may not, so they ignore these notes.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Derives the call of es_distribution from the plan, and creates the account that it needs."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Refuses a play that would stop more nodes than the cluster can lose.
 
 es_service refuses only the stop that would cost the quorum, when other nodes are down already. This check counts all

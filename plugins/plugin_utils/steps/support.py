@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Collects logs and diagnostics into one zip file on the controller, for fetch_logs, support_bundle and a failed turn.
 
 Nothing changes on the hosts, and a dry run writes the file too. A Windows host gives its logs, its configuration files

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The steps with which playbook take_over finds out what it would change, and in which order of hosts."""
 
 from __future__ import annotations

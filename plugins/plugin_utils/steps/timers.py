@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Lets a host run backups, scavenges and its other jobs on a schedule."""
 
 from __future__ import annotations

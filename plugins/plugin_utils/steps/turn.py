@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The steps of ``roles/services/tasks/take_turn.yml``, and those with which a playbook prepares its turns."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The steps of the playbooks rolling_upgrade and full_stop_upgrade, in their order.
 
 Each host keeps a note of the projections that ran and of the end of the log, so that any later run can check the new

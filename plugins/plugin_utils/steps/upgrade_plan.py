@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The step of playbook upgrade_plan."""
 
 from __future__ import annotations

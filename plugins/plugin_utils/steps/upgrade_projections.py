@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Stops the projections for a rolling hop that needs it, and enables them again in this run or a later one."""
 
 from __future__ import annotations

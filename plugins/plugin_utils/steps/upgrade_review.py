@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The checks of an upgrade before its first change, from what all hosts and nodes have reported."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """What the steps of an upgrade share: the notes of the playbook, the operator's options, and the way to the hosts."""
 
 from __future__ import annotations

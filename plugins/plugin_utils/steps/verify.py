@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The steps of playbook verify_data, in their order. Each ends on all hosts before the next begins.
 
 A host that fails does not keep the others from being verified. A dry run verifies everything, but stores no result.

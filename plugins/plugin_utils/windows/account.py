@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Keeps what the account of an installed service relies on: its URL reservations, and access to its programs."""
 
 from __future__ import annotations

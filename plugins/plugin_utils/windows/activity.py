@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Measures the work of the processes of a Windows service, for the waits of ``host/activity.py``."""
 
 from __future__ import annotations

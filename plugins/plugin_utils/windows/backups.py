@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Backups on a Windows host, in the format of Linux: made, listed, fetched and sent."""
 
 from __future__ import annotations

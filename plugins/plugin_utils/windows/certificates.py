@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The certificates of a Windows host: copied to the controller's memory, changed there as on Linux, and sent back.
 
 A new set is written to a directory next to the present one, whose permissions are set and read back before the key is

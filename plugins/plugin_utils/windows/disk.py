@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The files of a Windows host for backups and restores: read in a mirror, and changed by scripts."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Versions of the software side by side on a Windows host: unpacked whole or not at all.
 
 The archive is looked through on the controller, copied, compared by its checksum on the host and unpacked next to its

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Configuration files on a Windows host: read, compared, replaced, readable by the service.
 
 They are written with CRLF and without a BOM, as an editor on Windows does, for no one knows how the vendor's manager

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Keeps the firewall rules of a Windows host as planned, and reports a firewall that would block a new cluster."""
 
 from __future__ import annotations

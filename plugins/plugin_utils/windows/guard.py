@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Permission to stop nodes of a Windows host: decided on the controller as on Linux, claimed and sent by the host."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Checks on a Windows host that a node's index has a directory to itself; ``database/index_directory`` says why.
 
 Directories are compared by the paths that their junctions and links lead to.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The work of es_service on Windows for a task that only names the service of a manager, which stays as it is."""
 
 from __future__ import annotations

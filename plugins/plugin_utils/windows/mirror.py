@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Directories of a Windows host, mirrored on the controller, so that ordinary calls can read them.
 
 A file of the mirror has the name, the size and the time of the real one, and its two ends; the rest is a hole. That is

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Windows Update and the reboot, through the collection ansible.windows, which nothing else needs.
 
 Windows refuses to install updates in a network session; win_updates gets around that with a scheduled task.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Checks what a fresh Windows server may lack: drives, a runtime, the manager, and a user for its installer."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Installs programs that consist of one file on a Windows host, such as NSSM, and finds the programs that NSSM runs."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Keeps the settings of a Windows service as planned: command line, account, start mode, recovery, task and ACLs.
 
 Command line and account change only while the service is stopped. So the registry always says what runs or ran last,

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Lets a node of a Windows host read its certificates again. Windows has no SIGHUP, so it gets a request.
 
 The request carries the node's own certificate, which needs no password. Its answer comes before the work, so the

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Moves a node of a Windows host from a foreign service to a service of this collection, or back.
 
 The service that gives up the node is disabled before the other one is enabled, so a boot never starts both. The foreign

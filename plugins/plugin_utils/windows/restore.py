@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Hands the files of a Windows host to the steps of a restore."""
 
 from __future__ import annotations

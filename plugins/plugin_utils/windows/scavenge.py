@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Scavenges a node of a Windows host: the controller sends the requests, and the host says what is on its disks."""
 
 from __future__ import annotations

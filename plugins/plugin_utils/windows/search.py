@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the servers that run on a Windows host, their services, and the options with which they were started.
 
 Windows shows neither the environment nor the working directory of a process. Both are read from the service, and the

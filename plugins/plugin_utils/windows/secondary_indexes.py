@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The data directory of a node on a Windows host, as ``service/defining/secondary_indexes.py`` needs it."""
 
 from __future__ import annotations

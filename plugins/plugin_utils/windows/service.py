@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """A manager, or a node by itself or below NSSM, as a service of Windows: brought to a state, and verified.
 
 What a stop takes down is read from the processes below the service and from what listens for them, never from the task.

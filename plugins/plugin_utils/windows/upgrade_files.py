@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The twin of ``module_utils/deploy/upgrade/host_files.py`` for a Windows host."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Checks what the mirror of a Windows host shows of a log: the names, headers and footers of its files."""
 
 from __future__ import annotations

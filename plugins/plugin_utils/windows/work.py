@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Keeps long work with the data on a Windows host apart from other work and from stops.
 
 No process stays on the host between two scripts. So a lock is a file there, and the claim is made by the controller.

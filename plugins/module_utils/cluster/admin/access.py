@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Decides who may use a cluster: the default ACL of a new one, and what later runs change of its users and its ACL.
 
 No role of an ACL means "every user who has logged in", so before 23.6 a group stands for that.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Users and definitions in one run, in which nothing is written before all of them are checked."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Refuses an election that would make a persistent subscription skip events.
 
 A new leader skips unprocessed events in three ways (measured on 24.10.14 and 26.1.0):

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Writes fresh events, as a client does: nodes can gossip well and yet acknowledge nothing."""
 
 from __future__ import annotations

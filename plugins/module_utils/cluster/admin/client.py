@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Requests that need a user of the database: sent as this user to trusted nodes only, each within a deadline.
 
 Nodes answer 401 to a wrong password on any URL, also on those that are open to all (measured on 3.4.0 to 26.1.0), and

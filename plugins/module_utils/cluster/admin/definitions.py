@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Compares the definitions of an inventory with those in the database, and sends the requests that change them.
 
 All nodes show a definition and let it be changed; the leader is asked, as it knows first. Each change is looked up

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds persistent subscriptions that are stalled or have parked messages. All findings are warnings."""
 
 from __future__ import annotations

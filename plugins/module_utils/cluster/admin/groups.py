@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads the state of persistent subscription groups from the leader.
 
 Measured on 24.10.14 and 26.1.0: only a group's ``info`` shows its buffers, and ``liveBufferCount`` is not a backlog.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Separates the code of a projection's query from its comments and literals."""
 
 from __future__ import annotations

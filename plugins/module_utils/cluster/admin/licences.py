@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Asks running nodes whether their licence is valid, and when it expires.
 
 Without a key, ``GET /license`` is an empty 404 (measured on 24.10.14 to 26.1.0). The answers with a key were read in

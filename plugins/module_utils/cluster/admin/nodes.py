@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the nodes of a cluster that answer, and their leader, and prepares a switchover.
 
 From 20.6 on the leader resigns; before that, its machine is restarted.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The metadata of the streams that a projection writes to, across a reset of the projection.
 
 At its first write to a stream after a reset, a projection replaces the metadata of that stream by ``$tb`` and an empty

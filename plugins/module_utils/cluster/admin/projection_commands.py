@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Disables projections before a switch, and enables them on the cluster that runs next."""
 
 from __future__ import annotations

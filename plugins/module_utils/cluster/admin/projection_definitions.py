@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Defines continuous projections: their query, their settings, and whether they run.
 
 Statuses and requests were measured on 24.10.14 and 26.1.0, and read in the source of the versions from 3.4.0 on. A

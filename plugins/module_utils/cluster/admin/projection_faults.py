@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The faults of a projection that return each time it is enabled, and their cures (measured on 24.10.14 and 26.0.3).
 
 The server gives the reason of a fault only as text. A reason that is not listed here may pass, and never justifies a

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds projections that are stalled although all nodes are in sync, and enables them again.
 
 Measured on 24.10.14 and 26.1.0: after an election one can be faulted, because its script took too long once, or all

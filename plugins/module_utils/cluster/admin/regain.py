@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Gives an administrator a password, with the certificate of this host's node, to which the nodes grant everything."""
 
 from __future__ import annotations

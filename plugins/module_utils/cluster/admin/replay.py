@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Replays the parked messages of one group in batches, and parks a batch again if it may have been lost.
 
 Measured on 24.10.14 and 26.1.0: ``replayParked?stopAt=N`` always answers 200. It moves the messages below event number

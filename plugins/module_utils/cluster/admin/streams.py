@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Defines the default ACL of streams, and persistent subscriptions.
 
 Read in the source of 3.4.0 to 26.1. Measured on 3.4.0: the stream ``$settings``, whose last event has the default ACL,

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Checks whether a cluster still accepts the default password that its first leader gave to the users."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """DNS discovery: resolves the cluster's DNS name, and compares its records with the machines.
 
 Servers take all A and AAAA records of ClusterDns, each with the port ClusterGossipPort; SRV records are not used.

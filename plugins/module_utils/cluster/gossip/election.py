@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Tells an election from a lost quorum, and waits for its end.
 
 In one sweep both look the same. A decision from that sweep would refuse work that is safe some seconds later.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The findings of the rules in one sweep: problems, and doubts, which become problems if they persist.
 
 One sweep can deceive: a leader that wakes up answers /info and not yet /gossip, and two are leader for 1.6 s after an

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The machines of a cluster that only gossip describes: from some endpoints to all servers, grouped by address.
 
 Gossip knows no machines. Servers with the same internal IP address are taken to be one machine, which is what the

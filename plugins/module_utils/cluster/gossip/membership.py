@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Members in the form in which servers of 3.x to 5.x exchange them, and log lines about their changes.
 
 For the built-in manager and for the lab's node.

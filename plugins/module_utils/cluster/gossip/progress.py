@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Progress of the nodes that are not in sync yet: bytes behind, the rate, and the estimated time left."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Measures how many seconds of writes each read-only replica lacks, and so what a loss of the voters would cost.
 
 Gossip has positions and no times. A replica that has all that the leader had at an earlier sweep lacks only what was

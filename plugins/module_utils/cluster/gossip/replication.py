@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Tells a log that stands still from one that moves: a node is behind if it still lacks what the leader had earlier.
 
 One sweep cannot tell. A node whose disk hangs keeps its state and gossips, and may lack a single record, while a

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Turns the answers of all servers into the fact ``es_gossip``: leader, quorum, members and problems."""
 
 from __future__ import annotations

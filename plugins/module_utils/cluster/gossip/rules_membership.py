@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Problems in what servers know of each other: seeds not reached, members that are missing, dead or surplus."""
 
 from __future__ import annotations

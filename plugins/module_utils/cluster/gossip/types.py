@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The fact ``es_gossip``, key by key; es_gossip_facts documents it. Addresses are HOST:PORT, times seconds."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The state of a cluster according to the answers of all its servers: leader, nodes in sync, and quorum.
 
 No single answer is believed. A dead leader stays listed next to the new one, a frozen leader looks alive in the gossip

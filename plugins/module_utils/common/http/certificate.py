@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads the fields of a certificate from its DER form, to tell why it is not trusted and when it expires.
 
 Python gives the fields of a trusted certificate only, and managed hosts have no library that reads the others. Nothing

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """HTTP requests by http.client, each with a deadline for all of it, and answers that are whole and bounded."""
 
 from __future__ import annotations

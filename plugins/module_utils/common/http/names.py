@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Resolves names with the system's resolver within a time limit. It uses threads, as getaddrinfo has no timeout."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Sends the requests of a controller from this machine: one line of JSON asks, one line answers.
 
 The controller sends this file and those that it imports on stdin, so nothing is written on the machine, and passwords

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """A small HTTP/1.1 server on asyncio, for the manager and for the lab: bounded in bytes, time and connections.
 
 The standard library's server needs a thread a request, and managed hosts are to have no third-party server.

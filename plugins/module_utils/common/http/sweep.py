@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """One concurrent sweep of GET requests over many endpoints, with one deadline for all of them, and a thread for each.
 
 Over TLS the handshake is nearly all of the cost (measured), so connections stay open there for the next sweep.

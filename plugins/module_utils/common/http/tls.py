@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """TLS contexts that verify servers, and the reasons why a verification fails.
 
 A node's certificate grants all permissions on every node (measured on 24.10.4), so it is sent only from the machine of

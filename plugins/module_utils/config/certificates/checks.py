@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Checks the certificates of a cluster before a node gets them, with one function for each rule.
 
 Measured on 23.10.6, 24.10.4 and 26.1.0. A node that starts or reloads looks at the key, the chain, the dates and its

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The certificates on a machine: one directory with all of them, which is replaced in one step.
 
 The directory is a link to another one next to it. A node that starts at any moment, also after a run was killed or the

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Checks whether a node would start with the certificates on its machine.
 
 A running node notices neither the expiry of its certificate nor new files, and then cannot start again (measured on

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads a node's PKCS #12 file (.p12, .pfx) with the machine's ``openssl``, as Python's own library cannot.
 
 The password is in no command line, and the key in no file on a disk.

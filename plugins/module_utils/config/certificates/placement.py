@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Installs the certificate, the key and the trusted CAs of a node on its host, all of them or none.
 
 The directory is a link to another one next to it, with node.crt, node.key and ca. A running node uses new files only

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds, on a node's host, the certificate files that OpenSSL accepts and with which the server does not start.
 
 Measured on 23.10 to 26.1, and read in CertificateUtils.cs for the other series. A file that cannot be read breaks no

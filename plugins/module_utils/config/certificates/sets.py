@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Computes the certificates that a machine gets next, from its current and its wanted ones.
 
 Running nodes must trust each other's certificates at every moment. So a CA is replaced in three steps, each on all

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Tests new certificates against the running nodes, from the machine that is to get them, before they are installed.
 
 What a file says of trust, a running node may not have loaded yet; only an answer shows it. The window is short: a node

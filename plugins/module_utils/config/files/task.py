@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The whole work of es_config, from the arguments of a task to its result."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads whole files next to a running server: at idle priority, at a limited rate, and past the page cache.
 
 Direct I/O neither fills the cache nor drops the server's pages from it, and it returns what is really on the disk.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The server's own checksums: a complete chunk and an index table end with their MD5, and the map begins with it."""
 
 from __future__ import annotations

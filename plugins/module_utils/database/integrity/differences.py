@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Compares the verified files of the nodes, to find corruption that no checksum shows. Does no I/O.
 
 Nodes are compared in pairs, as far as their logs share a history. A first comparison lists the samples that it lacks;

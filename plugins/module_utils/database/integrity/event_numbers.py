@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the events of a log whose number is not above the previous one of their stream. The node may run.
 
 A leader that takes a stream for absent writes them (``config/stream_filter.py``). They are in every copy of the log, so

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads the files of a survey, verifies their checksums, and computes the digests by which nodes are compared."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Compares each event number with the previous one of its stream, for more streams than fit into memory.
 
 The streams of one part of the log are in a dictionary. When that is full, their first and last numbers go to a

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Verifies all files of one node, continues an interrupted run, and stores the result."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The one verifying read, for backups, restores, repairs, inspections and verify_data.
 
 ``Checksums`` takes the blocks of a file from any source: ``read_blocks``, the direct I/O of ``background.py``, or the

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads the records of one chunk file, from any place, in blocks (PosMap.cs)."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Counts events and bytes by name, and the names themselves, in bounded memory: a log can have millions of streams."""
 
 from __future__ import annotations

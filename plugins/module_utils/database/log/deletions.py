@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Tells which events hide others: a hard delete, and the metadata of a stream (SystemNames.cs, StreamMetadata.cs)."""
 
 from __future__ import annotations

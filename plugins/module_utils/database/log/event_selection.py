@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Selects the events that an operator asks for, and says what the log cannot tell about them."""
 
 from __future__ import annotations

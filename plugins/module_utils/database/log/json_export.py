@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Writes events as JSON lines. The lines are ASCII, so that no name can act on a terminal."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Puts summaries and events into words for a terminal. Clients choose the names, so each is made printable."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Keeps a long read of the log from pushing the server's own data out of the page cache."""
 
 from __future__ import annotations

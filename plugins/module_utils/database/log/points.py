@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The one grammar of all time options: a time, a duration, or a log position. Times are the server's ticks."""
 
 from __future__ import annotations

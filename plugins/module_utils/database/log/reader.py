@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads the log in the directory of a node or a backup, without a server and while one writes. Changes nothing."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The records of a log, from 3.4 on (PrepareLogRecord.cs, CommitLogRecord.cs, SystemLogRecord.cs).
 
 A record is its length, a body, and the length again. It has no checksum, so each length in it is compared with that.

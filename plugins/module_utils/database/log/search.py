@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds a point in a log, and the place before it at which the log can end without half a write."""
 
 from __future__ import annotations

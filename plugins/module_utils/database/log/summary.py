@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Sums up a part of a log as plain data: events by stream, category and type, deletions, elections, writes over time.
 
 A summary has names and numbers only, and none of the data of an event.

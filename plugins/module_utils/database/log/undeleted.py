@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the streams whose deletion was undone, but which the next scavenge of a node would still remove.
 
 From 22.10 on, a scavenge applies the metadata that streams had at its scavenge point. A node first finishes an

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Checks that the inventory describes the node which somebody else runs on this host."""
 
 from __future__ import annotations

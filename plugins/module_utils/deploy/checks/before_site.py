@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Preflight for playbook site, together with what two of its later steps would each read in a call of their own."""
 
 from __future__ import annotations

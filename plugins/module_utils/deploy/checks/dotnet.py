@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Check what nodes from 20.6 on, which are .NET programs, need of their machine. Nothing is changed.
 
 Without it they do not start, or are silent, and their own message does not name the reason.

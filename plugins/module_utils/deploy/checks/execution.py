@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Checks that a machine lets the server's program start. systemd would only report status 203/EXEC."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Check that the running servers of a host would start again. Nothing is changed."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Check that the unit of a manager finds its run directory, also after a reboot."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds with the shell alone why no module runs on a machine. Ansible's own message lists guesses."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds a proxy variable that would take the gossip of a node, which from 20.6 on uses the default proxy of .NET.
 
 .NET prefers the variables in lower case. In no_proxy it knows exact names and addresses, and domains with a leading

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The record of the variables that a host has from the operator's playbook, and not from the inventory.
 
 It lies beside the configuration of a node, and holds no value. For each variable it has a digest of the value without

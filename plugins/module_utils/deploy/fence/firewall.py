@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The firewall rules of a fence: the commands that make them, and the listing of those that a machine has."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """What the controller calls on a host to check, record or keep a fence."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Decides which addresses the nodes shut out, so that a replaced host never votes again. No I/O.
 
 A node accepts any other with the right certificate, and no check sees a crash or a reboot that frees a voter's place.

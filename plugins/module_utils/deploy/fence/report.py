@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """What playbook promote says of the fence, and of DNS names that still lead behind it."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Works out what the rules of iptables and nftables do to a new TCP connection between two nodes; no I/O.
 
 Rules are followed in order, from the kernel's hooks. A condition that is not understood may or may not match, so it

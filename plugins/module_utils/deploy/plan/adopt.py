@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Write an inventory for a running cluster, such that playbook site finds nothing to change.
 
 The variables are read from the running servers. Then the plan that they give is compared with the files, and what is

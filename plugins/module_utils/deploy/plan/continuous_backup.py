@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Checks that a cluster can have the continuous backup which its inventory asks for.
 
 Only playbook site refuses these problems, so that they never stand in the way of a restore or a failover.

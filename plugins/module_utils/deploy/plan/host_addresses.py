@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The addresses under which the other nodes know a planned host."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Tell whether a planned node has a licence key, and whether it needs one to be part of a cluster.
 
 From 26.2 on, a node of a cluster shuts down without the entitlement MULTI_NODE_CLUSTER; a single node does not. That

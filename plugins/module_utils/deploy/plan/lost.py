@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Machines that the operator declares lost, with ``-e lost=es3``: they never return with their nodes.
 
 A playbook neither connects to them nor waits for them. They stay in the plan, so that the ClusterSize stays, and each

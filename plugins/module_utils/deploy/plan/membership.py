@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The role and the address that a server has in its cluster, from its planned or its deployed options."""
 
 from __future__ import annotations

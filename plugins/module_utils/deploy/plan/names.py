@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Find the address of a machine that the inventory only names, from what the machines report. It is never guessed."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The next step of a cluster that grows or shrinks, as ``scaling`` and ``conversion`` choose it."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The parts of adopt and take_over that differ on Windows: places, accounts, and the words for a service.
 
 A server of a Windows host has ``platform``. One that a foreign service runs also has ``file`` (its configuration),

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Read and check the operator's settings for the servers: free options, and ``eventstore_environment``.
 
 Up to 21.2 servers silently ignore most mistakes in their environment. Later ones do not start with a mistake;

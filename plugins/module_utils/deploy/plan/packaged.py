@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Describe nodes that other services run, such as the vendor's package, as this collection would run them.
 
 Names and places of the collection's own files are its own: a package deletes its directory, with the certificates in

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The plan of a cluster: what every machine is to run, with which options, made from the inventory's variables."""
 
 from __future__ import annotations

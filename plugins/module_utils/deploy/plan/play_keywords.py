@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The keywords of an operator's play with which the roles cannot check all hosts before they change one."""
 
 from __future__ import annotations

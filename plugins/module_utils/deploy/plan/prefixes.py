@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds variables that look like ours under another prefix. Other roles may own them, so they are only warned of."""
 
 from __future__ import annotations

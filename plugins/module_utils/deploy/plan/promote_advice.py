@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The advice to run playbook promote, for the messages of other playbooks."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Build the arguments of es_config and es_service for one machine of a plan: its files and its services."""
 
 from __future__ import annotations

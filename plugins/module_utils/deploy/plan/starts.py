@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Check how the planned servers would start, with their files and their environment.
 
 From 20.6 on, an unknown option or variable makes them exit, and a misspelt section is silently ignored. Servers up to

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Decide whether this collection can take over the nodes that other services run, and in which order of machines.
 
 Everything that would change is named before anything does: a plan that differs in a directory or an address would make

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The plan for a node that somebody else runs. Its options only say where the node is, and are never deployed."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Installs and removes the table of a host. No node is stopped, and no other table is touched."""
 
 from __future__ import annotations

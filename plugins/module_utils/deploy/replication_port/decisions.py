@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Decides whom the replication ports of a host admit. Up to 5.x they have no login, and give out every event. No I/O.
 
 A table that lacks a node's address cuts that node off once this host leads. So a run that has not seen every host

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads the table of a host, and the facts that decide what it has to admit."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The nftables table that closes the replication ports, and the unit that loads it. That unit is its only record."""
 
 from __future__ import annotations

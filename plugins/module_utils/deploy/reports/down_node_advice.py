@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Names the command that brings back a node that does not answer, from what playbook status has seen on its machine.
 
 Over HTTP a stopped node, one without its data and a reinstalled machine look the same, and each needs another playbook.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Shortens the diff of a host's first deployment, in which hundreds of added lines would hide the configuration.
 
 Only additions are summarised. Whatever replaces or removes something keeps its full diff.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """An archive of software, zip, tar.gz or deb.
 
 Pure Python, so that a host needs neither unzip nor tar. An archive is refused that could write outside its

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Tells from the first bytes of a program whether this Linux machine can start it. elf(5).
 
 The vendor builds for x64 and ARM, for glibc and musl, and for macOS, and the program has the same name in all of them.

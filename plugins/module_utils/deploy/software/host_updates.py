@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """What the controller calls on a Linux host to update it, and to keep automatic updates away from its nodes.
 
 Nothing here stops a service or asks the cluster. The vendor's packages are put on hold and never updated, because their

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Versions of the software side by side in one directory: unpacked whole or not at all, removed when nothing uses them.
 
 A version is unpacked to a temporary sibling and renamed at the end; a marker in it holds the checksum of its archive.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """A Debian package as an archive, for machines of any distribution: what it would install of the server, and no more.
 
 Installed, a package has one version at a time, and so no rollback; it starts or removes services by its own scripts.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The updates of the distribution, which leave out the database's own package."""
 
 from __future__ import annotations

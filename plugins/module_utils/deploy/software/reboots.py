@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds why a machine has to reboot, whether a reboot has been in vain, and whether the machine reboots by itself."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """A package from the repositories of this machine, by apt or dnf. Both check its signature; it is not installed."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Plans the way back to a version while the inventory still has the settings of another one."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Joins a route and its findings into what upgrade_plan tells: the verdict first, and the next command last."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Check the planned configuration of the machines against each version of an upgrade."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads and writes the files of an upgrade on a Linux host: its note, the mark of a full stop, and old indexes."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Read the version that a service last ran from the files of its provider. Nothing has to run for that."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The vendor's upgrade documents as data: which version may follow which, and what is passed on the way.
 
 An edge says that a step is allowed and how. A crossing says what holds for every step that passes a version, however

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Search the log for appends that versions before 25.1 cannot read: to several streams at once, or with properties."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The note that each host keeps from before the first stop of an upgrade until its end, in ``CONFIG.upgrade``.
 
 A later run, perhaps from another controller, could not tell a new fault from an old one without it.

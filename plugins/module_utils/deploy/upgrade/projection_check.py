@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Decide whether the projections that ran before an upgrade work under a leader of the new version.
 
 The rule was measured on 24.10.14 and 26.0.3. A broken projection is ``Running`` until it meets its first event, so only

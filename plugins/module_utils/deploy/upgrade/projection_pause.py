@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Stops the projections for a hop that needs it, and enables them again.
 
 Their names are in the hosts' note before the first one stops, and the note stays until they run again.

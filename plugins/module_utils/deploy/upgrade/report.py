@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The route to a version, as lines and as data, from the facts ``es_gossip`` and the plan of the cluster."""
 
 from __future__ import annotations

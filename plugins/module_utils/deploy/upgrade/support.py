@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The end of the vendor's support for each series, and the known defects of each version.
 
 Sources: the release schedule and the release notes in the vendor's repository. A long-term release is supported for at

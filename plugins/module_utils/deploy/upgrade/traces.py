@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads what an upgrade must know of a Linux host. It takes only small reads, so preflight does it."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """When an upgrade can still go back, and what the operator is told about going back or on."""
 
 from __future__ import annotations

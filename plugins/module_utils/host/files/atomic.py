@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Changes to files that take one step: readers see the old state or the new one, and the new one outlasts a crash."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Directories on the managed host, made and given away through descriptors.
 
 No link is followed that the services' account could have put on the way. What root reads, appends to or signals by lies

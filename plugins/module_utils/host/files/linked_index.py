@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds links among a node's directories that the server and a backup follow, but a restore or a repair does not."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Checks the path to a file: root follows no link on it that another user made."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds where a directory really is. A path does not tell: links and mounts give one directory many names."""
 
 from __future__ import annotations

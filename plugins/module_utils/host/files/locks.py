@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The lock of a directory, which ends with the process that holds it."""
 
 from __future__ import annotations

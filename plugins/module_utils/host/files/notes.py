@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads and writes the small text files that the collection keeps about a service."""
 
 from __future__ import annotations

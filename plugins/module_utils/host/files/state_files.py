@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads and writes the small files in which the collection keeps its state, such as the time of the last backup.
 
 A write replaces the whole file in one step, and survives a power cut. The caller defines the format, and decides what

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads Windows security descriptors (SDDL), and builds the commands that set permissions."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Parses the output of a Windows host: the answer to each part of a script that ``script`` has built."""
 
 from __future__ import annotations

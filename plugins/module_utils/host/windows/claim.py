@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The claim of a stop as a Windows host makes it: one script connects, looks for rivals, and stops the service.
 
 The rule is that of ``stopping.claim``, with the same source ports, so that the two see each other. No process stays on

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The command line of a service: which program and file it names, and the same line with the planned ones.
 
 All other words stay as they are: what the vendor's installer writes there is not documented.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Calls the functions of ``data_script.ps1``, which work with the files of a database, and parses their answers.
 
 A part takes the names of many files in one directory, joined with ``|``, which no name contains. It handles them in

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Services of Windows that run a node, and that this collection did not create: a wrapper, or the node itself.
 
 Finds the service of a node's process, and reads what the service gives to the node.

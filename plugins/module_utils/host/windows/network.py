@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Parses the addresses, ports, processes and session of a Windows host, by numbers only and so in any language.
 
 Programs that serve HTTP with HttpListener, as Event Store does up to 5.x, do not bind their ports themselves: http.sys

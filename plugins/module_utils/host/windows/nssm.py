@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """NSSM, which runs a program as a service: its values in the registry.
 
 From its sources (registry.cpp, service.cpp): it reads the values at each start of the program. It stops the program

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The scheduled task that starts a node again after any exit.
 
 Windows restarts only a service that crashes or reports an error, and a node reports none: not after a fatal error, and

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Builds the scripts that are sent to a Windows host: short PowerShell texts that carry native commands and files.
 
 Every value is a single-quoted literal, every program is called with ``&`` and one literal for each argument, and the

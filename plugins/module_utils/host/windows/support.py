@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The playbooks that cannot do their work on Windows, and what an operator does in their place."""
 
 from __future__ import annotations

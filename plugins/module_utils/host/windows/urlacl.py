@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Compares the URL reservations of http.sys with the wanted ones, and builds the commands that change them.
 
 This works in any language of Windows: only ``anything: URL`` and ``SDDL:`` of ``netsh http show urlacl`` are read.

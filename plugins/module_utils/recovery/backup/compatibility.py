@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Which versions of the server may start with the data of a backup."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Fetches a backup with the operator's command. The backup gets its name only if its log is complete and intact."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Notes the master keys that an encrypted backup needs, and checks that a node has them. No backup holds a key.
 
 Each chunk names the number of its key (EncryptionHeader.cs). A node reads ``NUMBER.*esdb.master.key`` (FileSource.cs).

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Decides which backup an operator means, and where it is."""
 
 from __future__ import annotations

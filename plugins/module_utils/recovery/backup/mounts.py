@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Refuses a directory of backups whose disk is not mounted: they would fill the disk below, and be hidden later."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Copies the data of one running node, while no node of the cluster is stopped; for a module and for a timer."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Copies the files of a node, also while it writes.
 
 ``NodeCopy`` has the order of the reads. It writes to a directory (``Copier``) or the repository (``node_upload``).

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Keeps the finished files of an interrupted backup for the next backup of the same node.
 
 The journal gets one JSON line for each file that the node never changes, once that file is verified and on disk.

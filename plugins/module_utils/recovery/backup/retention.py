@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Removes old backups after a new one was made."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Chooses the node to back up, and decides whether a backup can be restored."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Says why a node is backed up and the others are not, in the order that ``source_node.rank`` gives them."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The backups of one cluster: ``orders/20261218T201501Z-es2-database`` and so on.
 
 Each has ``db`` and ``index`` as a node has them, and ``backup.json``. A backup that is not finished, or half removed,

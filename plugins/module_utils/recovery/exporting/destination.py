@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The directory of an export: new or empty, and closed to servers until its database is whole.
 
 While an export is unfinished, ``truncate.chk`` is a directory. A server must open that file at its start, so it can

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The restore drill: keeps a copy of what the repository would restore, and proves that a server can use it.
 
 ``DIRECTORY/CLUSTER/copy`` stays between drills, and no server opens it. The node runs in ``node`` beside it, on hard

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Starts the node of a restore drill, and reads from it the last event by its position, and others by their streams.
 
 The options and the requests were measured on 24.10.14 and 26.1.0.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Writes a verified data directory from the repository, or from a backup or a log of this host, and changes neither.
 
 No server can start on the directory before it is complete. The next run resumes an interrupted one.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Chooses what an export copies: a log of the repository, or a backup or a log of this host."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Brings a directory to the state of a log in the repository, and downloads only the files that it lacks."""
 
 from __future__ import annotations

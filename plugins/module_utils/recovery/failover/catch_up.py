@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Waits after a step of playbook promote until the nodes have their roles and the log of the leader."""
 
 from __future__ import annotations

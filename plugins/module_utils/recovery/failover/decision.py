@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """All that a run of playbook promote will do, once nothing forbids it."""
 
 from __future__ import annotations

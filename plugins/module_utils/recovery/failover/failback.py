@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Gives a returning node the part of its set-aside log that the leader has too, so that it copies only the rest.
 
 This is a restore in place from ``before-restore-TIME``, which stays as it is. If it is interrupted or not possible, the

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads, marks and puts aside the log of one node for the playbooks promote and scale."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The lines that playbook promote prints: the logs, the steps, the events of the old site, and what is left to do."""
 
 from __future__ import annotations

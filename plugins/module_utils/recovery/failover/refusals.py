@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The reasons why playbook promote must not go on. Pure: the nodes come in, and the first reason goes out."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Divides the nodes into those whose log goes on, and those that return with a log from before a promotion.
 
 The marks of the logs decide, never the inventory: a colleague's older one must not turn the two round.

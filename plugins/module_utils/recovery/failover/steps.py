@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Plans the steps of playbook promote from what runs now, so that an interrupted run goes on where it was.
 
 Both orders were measured on 24.10.14 and 26.1.0. Under a leader, one voter and one replica swap at a time. Without one,

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the intact log in a snapshot or a plain copy of a data directory. Changes nothing.
 
 The files may have been copied in any order while the node wrote and scavenged, so the checkpoints are only limits. The

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Makes an ordinary backup from a copy of a data directory, which it only reads.
 
 The index is left out: nothing shows that a stream existence filter is stale, and such a filter hides events (measured).

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Verifies a backup of this host for a playbook, and records the result next to the data for status and the metrics."""
 
 from __future__ import annotations

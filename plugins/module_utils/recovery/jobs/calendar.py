@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads a schedule with systemd, and finds the run that a timer leaves out when the clocks go forward over 02:30."""
 
 from __future__ import annotations

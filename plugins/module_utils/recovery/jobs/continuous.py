@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The service for continuous backup: asks a machine's nodes what is committed, and uploads that from the leader.
 
 No file of a node is open during an upload, except for the chunks of an unmanaged one. A single node has no successor,

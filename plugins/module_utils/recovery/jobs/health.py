@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Judges whether the backups of one host work, for the heartbeat, ``check --backups`` and playbook status.
 
 It reads only what the jobs have recorded and what systemd says, and sends no request to the storage or to a node.

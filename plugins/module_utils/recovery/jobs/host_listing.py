@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """All that playbook backups reads on a Linux host. It needs no manager and no exporter."""
 
 from __future__ import annotations

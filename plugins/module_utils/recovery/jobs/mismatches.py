@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the jobs of a machine that will not run as the inventory says."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Verifies the backup repository from this host, for the playbook backup_verify and for its timer."""
 
 from __future__ import annotations

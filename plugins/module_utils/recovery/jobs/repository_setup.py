@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Connects this host and its jobs to the backup repository. ``plugin_utils/steps/repository.py`` calls it."""
 
 from __future__ import annotations

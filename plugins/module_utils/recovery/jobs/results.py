@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Stores the result of each timer's last run next to the data of a node, where the manager and the exporter read it."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Writes the units and timers of a host's jobs, and the file with their settings.
 
 The jobs run the built-in manager's program, and need no controller and no vault. Every host starts a job at the same

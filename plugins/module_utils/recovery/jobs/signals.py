@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Tells the other machines with a backup timer that this one is making the backup, or has made it.
 
 Machines have no port for each other, and a job may have no user of the database. So, as for the claim of a stop, the

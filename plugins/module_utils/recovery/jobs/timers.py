@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The state of a machine's jobs and timers, as systemd has it, and the commands that change it."""
 
 from __future__ import annotations

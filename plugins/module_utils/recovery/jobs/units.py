@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Writes the systemd units and timers of the jobs that a machine runs without a controller."""
 
 from __future__ import annotations

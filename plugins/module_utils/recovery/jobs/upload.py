@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Sends the backups of a machine to the repository and with the operator's command, until none waits."""
 
 from __future__ import annotations

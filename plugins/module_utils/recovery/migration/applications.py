@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Compares the protocols of the two clusters, and says which applications a switch cuts off and what the others need.
 
 An old server shows the addresses of its TCP clients, but neither their libraries nor any HTTP client. So only a TCP

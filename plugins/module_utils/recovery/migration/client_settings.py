@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """What concerns the clients of the new cluster, and is not among the deployed options of its nodes."""
 
 from __future__ import annotations

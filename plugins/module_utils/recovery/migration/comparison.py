@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Compares the answers of a trial node with those of the old cluster, which goes on taking writes.
 
 The old cluster lists its users, groups and projections before the copy, and is asked for events after the trial node.

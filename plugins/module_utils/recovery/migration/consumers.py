@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The warning for consumers that have read from a new cluster which is then given up."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Decides which bytes a copy lacks to equal a log. A copy for which nothing is found is proved equal.
 
 Each record has a random ID. So if two logs have the same bytes at one position, they are the same log up to there,

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Estimates the disk space, the traffic and the outage of a migration."""
 
 from __future__ import annotations

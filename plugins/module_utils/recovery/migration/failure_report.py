@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Tells the operator where a failed switch or return has ended, and what to run next."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Decides what playbook site may deploy on the new cluster of a migration, whose nodes stay held with their copy."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds where an old log leaves the copy of the switch, and counts its later events. It only reads, also on Windows."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Refuses options of the new nodes that do not fit the old database. The trial node would not notice them."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Proves that the old cluster still has what it had acknowledged at the switch, by comparing its logs with the copy.
 
 The length of a log proves nothing: a host that was reset to an earlier snapshot can have written other events since.

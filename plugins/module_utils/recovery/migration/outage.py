@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The steps of playbook migrate that stop one cluster and start the other, and the checks before them."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The steps of playbook migrate that copy, index and rehearse while the old cluster takes writes."""
 
 from __future__ import annotations

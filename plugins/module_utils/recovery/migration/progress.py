@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Tells the playbooks status and site how far a migration has come, and which of its clusters is live."""
 
 from __future__ import annotations

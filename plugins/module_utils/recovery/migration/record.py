@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Records how far a migration has come, in ``CONFIG.migration`` next to the configuration of each new node."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The reasons for which playbook migrate refuses to begin, or to stop a cluster, each with its advice."""
 
 from __future__ import annotations

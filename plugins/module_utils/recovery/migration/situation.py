@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """What a run of playbook migrate has found on the hosts of both clusters, and what the operator has asked for."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Decides which copy of a chunk may replace a node's own. Pure.
 
 A majority vote is not enough: a follower that replicates corrupt records gives them a valid checksum, so two of three

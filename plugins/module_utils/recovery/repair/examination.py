@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads the node under repair, and on each host the files that could replace its corrupt ones. Changes nothing."""
 
 from __future__ import annotations

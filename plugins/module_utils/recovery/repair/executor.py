@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Carries out a repair on the node's host, as one ``Exchange``. No file of the node is changed or deleted."""
 
 from __future__ import annotations

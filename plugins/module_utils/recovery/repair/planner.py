@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Plans the repair of one node from what its peers and the backups offer, or refuses it. Pure."""
 
 from __future__ import annotations

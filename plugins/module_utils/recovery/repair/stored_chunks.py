@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Downloads the repository's copies of a node's corrupt chunks, which a repair then judges like those of a backup."""
 
 from __future__ import annotations

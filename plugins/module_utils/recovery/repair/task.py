@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The parts of a repair that run on a host. ``run.py`` calls them."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Hashes large files while rclone downloads them, and starts their writeback.
 
 The network, the processor and the disk then work at the same time, and the page cache is left to the running node.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the logs of a repository that compete for being the current one. Does no I/O.
 
 A restore or a promotion begins a history that outranks all earlier ones. That is right if the earlier log has ended by

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The empty file beside a node's data whose time says until when its committed events could be restored.
 
 Only the leader uploads. Followers keep their time current, so the oldest time of a cluster is the one that counts.

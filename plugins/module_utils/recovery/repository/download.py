@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Downloads the files of a backup from the repository. A file gets its name only if it has the manifest's SHA-256."""
 
 from __future__ import annotations

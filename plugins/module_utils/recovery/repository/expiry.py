@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Deletes what has expired from a repository, while other hosts may upload and expire too.
 
 Manifests go before the copies that they name, so every listed backup is whole wherever a run is killed. Copies are

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Decides what may be deleted from a repository. Reads neither the storage nor a clock.
 
 A *base* is an intact backup that is at least ``keep_days`` old. Every time since then can be restored from it and from

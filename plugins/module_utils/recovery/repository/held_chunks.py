@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Keeps the chunks of an unmanaged node open until they are uploaded.
 
 Its owner does not announce a scavenge, which replaces the active chunk within a second. A deleted file stays readable

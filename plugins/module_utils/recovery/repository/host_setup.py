@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Proves that a host can use the repository, and only then stores the settings there."""
 
 from __future__ import annotations

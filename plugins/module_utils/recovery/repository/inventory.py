@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads which backups a repository has, what each of them needs, and which of that is stored."""
 
 from __future__ import annotations

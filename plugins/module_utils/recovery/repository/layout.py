@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The names in a cluster's repository. Nothing there is overwritten, so no failed write can destroy a good file."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The name of a log that a backup of the repository and the segments after it make up."""
 
 from __future__ import annotations

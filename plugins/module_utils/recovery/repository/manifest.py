@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The manifest of a backup in a repository, in lines that a shell can read.
 
 The first line has the fields of ``backup.json`` as JSON. Each file follows as ``SHA256 SIZE USED CRC32 FINGERPRINT

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The file ``repository.json`` at the root of a repository, which states its format and its ID."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Backs up a running node to the repository: straight from its files, or by way of a local backup."""
 
 from __future__ import annotations

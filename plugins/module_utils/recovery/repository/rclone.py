@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Runs rclone on the repository of one cluster. Secrets travel in its environment, which only root can read."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Checks the rclone that a host has or would get, and whether it understands the inventory's remotes."""
 
 from __future__ import annotations

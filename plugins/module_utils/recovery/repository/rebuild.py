@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Appends segments to a private copy of a log. The chunks become byte for byte what the server wrote."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the history of an unmanaged node's log, whose owner can put back an older copy without telling anyone.
 
 The node then reuses the number and the position of an abandoned epoch, so numbers cannot rank the two logs. A rollback

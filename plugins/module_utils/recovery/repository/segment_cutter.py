@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Cuts the committed part of a node's log into segments. Changes nothing, and keeps no file open."""
 
 from __future__ import annotations

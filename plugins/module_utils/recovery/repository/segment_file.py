@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The content of a segment: one line of JSON, then records exactly as the chunk has them."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Spreads the segments of an epoch over directories, and lists only those directories that a question needs.
 
 A month has 260,000 segments, and storage lists 1,000 names in a request. So an epoch begins a new directory after

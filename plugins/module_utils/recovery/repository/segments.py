@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Names the segments of a continuous backup, and finds those that continue a backup, from their names alone.
 
 A segment is a piece of the committed log that lies in one chunk and one epoch. Each epoch names the one before it, so

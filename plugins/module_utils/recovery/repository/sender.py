@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Stores many small files through one long-running rclone, since a process for each would cost 2 % of a core."""
 
 from __future__ import annotations

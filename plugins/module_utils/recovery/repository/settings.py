@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The settings of a backup repository: read from the inventory, and stored on each host for root alone."""
 
 from __future__ import annotations

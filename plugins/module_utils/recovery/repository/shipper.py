@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Uploads the committed log of a leader as segments. It stores no state: the repository says what it has."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds out, with one listing, from which nodes the repository has backups. ``source_node.rank`` prefers those."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Judges whether the repository protects the log of a running node, and lets the operator claim it for that log."""
 
 from __future__ import annotations

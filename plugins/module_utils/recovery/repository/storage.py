@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Opens the repository of a cluster, which proves the passphrase, and lists what is in it."""
 
 from __future__ import annotations

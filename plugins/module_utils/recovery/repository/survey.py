@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads which logs a repository has. Restores, reports and the continuous backup all decide from this one view."""
 
 from __future__ import annotations

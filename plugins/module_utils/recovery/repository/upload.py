@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Stores the files of a backup that a repository lacks, and then its manifest.
 
 An upload announces itself before it looks at the repository, and an expiry announces its deletions before it looks for

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Checks that a repository has all that its backups need, and reads back a share of it that changes with each run."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Waits until the nodes of an installed service have caught up, so that the next host can stop."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Resets the client connections of a node that is stopping, so that clients move to another node at once.
 
 After SIGTERM, 24.10.14 and 26.1.0 close their HTTP port but keep its connections open for 5 to 7 s, and subscribers on

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Stops and starts the unit of a built-in manager as it is installed."""
 
 from __future__ import annotations

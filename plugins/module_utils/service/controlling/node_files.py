@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The files of the nodes of a service on Linux, as ``admission.py`` needs them."""
 
 from __future__ import annotations

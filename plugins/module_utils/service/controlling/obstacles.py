@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds why the program of a service on Linux would not come up: its file, ports, certificates or another process."""
 
 from __future__ import annotations

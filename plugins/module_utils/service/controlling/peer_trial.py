@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Tries the certificate files of a running node on its peers, and changes nothing.
 
 Nodes judge a certificate only on a new connection, so a bad one shows ten minutes after a reload, or at the next

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Decides from the peers' verdict on a node's certificate files whether the node may restart or reload.
 
 A rejection alone proves no mistake: the peers also reject a sound new CA or common name until they have reloaded too.

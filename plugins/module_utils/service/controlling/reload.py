@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """A reload: from 20.6 on a node reads its certificates and its log level again, on SIGHUP, and continues to run.
 
 Neither the signal nor a request over HTTP has an answer: 200 comes before the work, also for files that do not fit, and

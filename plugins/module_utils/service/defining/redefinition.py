@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds what an installed unit would lose to a task that defines it anew, and refuses a loss that harms a node.
 
 An omitted option of es_service means its default, not the installed value. The unit may be ours, or a foreign one,

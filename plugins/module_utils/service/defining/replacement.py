@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Moves a node from the service of the vendor's package to a service of this collection, or back.
 
 Never are both started by a boot, and a node that does not come back in the new service goes back to the old one.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Sets ``kurrent.ddb`` aside before a version starts that may be unable to use it.
 
 A newer series migrates this file at its first start. An older one then exits while it starts, and rebuilds the file if

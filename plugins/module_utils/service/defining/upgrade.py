@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """A restart after which something else runs, such as another version, and the rollback if that fails.
 
 Configuration files of two versions lie side by side: ``PATH.VERSION`` is used next, or kept for a rollback. Where the

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Services without an init system: a daemon each, with a pid file and a file for its output below ``run_dir``."""
 
 from __future__ import annotations

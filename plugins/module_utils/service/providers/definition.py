@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """A service as it is asked for, and what every provider of services can do with it."""
 
 from __future__ import annotations

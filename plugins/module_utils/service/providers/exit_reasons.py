@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads from a node's output why it has exited.
 
 Exit codes do not tell: 0 is that of a node that truncates its log and wants to be started again, of one that the

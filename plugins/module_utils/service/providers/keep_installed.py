@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Lets a task work with a service as it is installed, although the inventory may name another version or account.
 
 The option ``redefine`` lists the parts of the service that the task may change. For all others, the installed values

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Starts a node of the provider ``process`` again when an election has made it exit, usually to truncate its log.
 
 Any election can have that consequence, also while no task runs on its machine. So a small process waits beside

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Keeps replaced hosts away from a service, with IPAddressDeny in a drop-in. That file is the only record of them.
 
 systemd applies it to a running service, and to the nodes below a manager, at its next reload.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads from the output of their services why nodes do not run: over HTTP they only refuse connections."""
 
 from __future__ import annotations

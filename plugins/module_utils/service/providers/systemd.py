@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Asks systemd about services, and starts and stops them. ``unit_files.py`` writes their units."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds where a database node has its data, and whether it would be started without them.
 
 A node on an empty directory gets everything from the others; when all are, nothing is left, and no server says a word.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Recognises a database by its content. Its path does not tell, because a mount can put another one there."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Tells from its files whether a node fails because they are corrupt.
 
 The server's wording differs by version and kind of corruption, so its output only says which chunks to read first.

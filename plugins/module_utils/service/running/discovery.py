@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the cluster of a node on this host: from the node's own answers, or from its seeds if it gives none.
 
 The files of a running node may have changed since its start, so they supply only what the node does not tell.

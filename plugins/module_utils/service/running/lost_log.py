@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds a running node whose log was deleted, and says how to save it.
 
 Such a node serves all events from its open files, acknowledges more, and looks healthy. Its exit ends them: 0 of 16,918

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the cluster of a manager from gossip: its own, that of its nodes, or that of its seeds. For Linux and Windows.
 
 The files may have changed since the start, so the seeds count only if the running servers do not list enough nodes.

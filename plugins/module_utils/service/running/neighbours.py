@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the other nodes of a stopped service by its seeds, for a task that names none. For Linux and Windows."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds what has changed under a running server so that it would not start again, after a stop or a reboot."""
 
 from __future__ import annotations

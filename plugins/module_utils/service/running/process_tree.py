@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads from the running processes of a service what they are, and which database nodes they make up.
 
 A task says what someone believes, and a wrong word there must not pass a node by the guard: what cannot be shown to be

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Checks whether a service can listen at its addresses, and whether it answers there after its start.
 
 A running process proves nothing: a 3.4.0 node whose port is taken or whose address is not on the machine prints

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Compares what a node has really opened before a stop and after the next start, however its unit starts it."""
 
 from __future__ import annotations

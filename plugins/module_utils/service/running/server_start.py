@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """How a server is started, and the options that it gets from all its sources.
 
 ``read_process`` tells this of a running server, and ``units/unit_start.py`` of a unit's next start.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The checks before a start that es_service does not see: at boot, after an exit, or by systemctl.
 
 A unit asks with a shell command, as it must not depend on Python; the built-in manager asks with a function.

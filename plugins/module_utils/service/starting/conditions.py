@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Decides whether the nodes of a service may start, on Linux and on Windows.
 
 Pure: the facts of the nodes and a sweep come in, the refusals go out. There are three lists. start_empty does not

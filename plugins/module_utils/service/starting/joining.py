@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Waits after start_empty or a repair until the nodes have joined the cluster, or are seen to copy its log.
 
 A node with corrupt files can open its ports and answer before it exits, so an answer proves nothing.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The refusal of the Kontrol Plane, which has its own members and majority. No stop was ever measured with it."""
 
 from __future__ import annotations

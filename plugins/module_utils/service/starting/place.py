@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Says where a node with given options looks for its data."""
 
 from __future__ import annotations

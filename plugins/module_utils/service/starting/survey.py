@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """What a start needs from the controller if no preflight has seen the other hosts.
 
 An empty voter that finds no quorum cannot tell a first deployment from the loss of most disks. So the task ends with a

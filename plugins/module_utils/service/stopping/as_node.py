@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Prepares a stop on the host, with the node's own certificate in place of a password.
 
 Nodes grant such a certificate every request that this needs, if the leader is asked directly (measured on 24.10.14,

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Keeps two stops apart where there are no managers to grant a lease.
 
 Who is about to stop a node claims it first: connects from a reserved port to every other node, and then looks whether

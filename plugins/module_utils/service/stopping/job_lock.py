@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Keeps stops away from work during which no node of the cluster may be stopped, such as a scavenge.
 
 With managers by their lease, without them by a claim, as stops keep each other away.

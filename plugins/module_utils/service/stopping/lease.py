@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The lease on stopping nodes of a cluster: each manager grants it to one owner at a time, a majority decides.
 
 It is kept in memory. A manager that was restarted has forgotten it; the others have not, and no one else gets a

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Asks the servers of a cluster before a stop or a start."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Prepares the stop of a leader: checks the persistent subscriptions, and makes the switchover.
 
 The controller does this as a user of the database, or the host with the certificate of its node.

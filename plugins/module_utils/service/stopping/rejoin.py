@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Waits after a restart until the nodes are back, also those that exited at the rejoin, and no election follows.
 
 It waits while there is progress: a copy may take hours, but a node that stands still is a failure.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Lets only one stop, or one long job, go on in a cluster: by the managers' lease, or without managers by a claim."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds a voter too many, such as the node of a replaced host that has booted again. Pure.
 
 A stop frees a place, which such a node takes, and a new voter beside it makes two leaders possible. From 20.6 on it

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Services that run a database node, or would, and that this collection did not write: the vendor's, or made by hand.
 
 The vendor's package starts nothing by itself, and its unit names no configuration file: the server takes the one of its

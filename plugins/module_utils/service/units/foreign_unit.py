@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the settings that a node has from a foreign unit, and would not have from a unit of this collection; and
 whether that unit is the node's own.
 

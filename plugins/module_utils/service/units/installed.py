@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Describes a database node from its systemd unit, whoever wrote that. It changes nothing.
 
 The unit and its files tell what the node will be after its next start. What it is now, ``discovery.py`` asks it.

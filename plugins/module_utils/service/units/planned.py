@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The planned nodes of a machine, next to the data and the services of others that are there."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Asks a server's program for its version, without harm to the host or to a node that runs."""
 
 from __future__ import annotations

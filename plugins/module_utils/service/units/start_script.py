@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Follows the command of a unit to the node, through ``sh -c`` and start scripts. Nothing is run.
 
 A plain script has only ``set``, assignments, ``cd``, sourced files and the node's command, in literal words. One line

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Checks that a task names the unit that runs its node. A stop of another unit would succeed, and stop nothing."""
 
 from __future__ import annotations

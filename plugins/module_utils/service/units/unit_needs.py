@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the missing files, directories and accounts of a unit, which systemd would only notice during the start."""
 
 from __future__ import annotations

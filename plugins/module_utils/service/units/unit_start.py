@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads from the files of a unit how it starts its server: the command, the variables, the directory and the account.
 
 Each fact is either certain or unknown. ``complete`` takes the unknown ones from the running node.

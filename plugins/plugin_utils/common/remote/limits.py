@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Time limits for work over Ansible's connections, which wait for ever for a machine that hangs."""
 
 from __future__ import annotations

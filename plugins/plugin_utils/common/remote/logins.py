@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Ansible's connection to any machine of the inventory, made as for the running task on that machine."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Notes in which one task leaves something for the later tasks of the same run.
 
 Each task is a process of its own. The notes are files in Ansible's temporary directory, which ends with the run.

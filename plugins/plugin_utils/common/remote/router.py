@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Chooses for each server whether the controller asks it, or a machine of the cluster does so for the controller.
 
 The first task of a run that asks a server finds the way, and notes it for the later ones. The controller connects to

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Routes the requests of one task, and finds the machines of the inventory on which its servers run."""
 
 from __future__ import annotations

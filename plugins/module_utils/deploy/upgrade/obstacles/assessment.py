@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Decides what the scan of a log and the answers of the nodes mean for one upgrade, and says it."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Keeps the survey of a log in a file, so that the next scan reads only what is new. Anyone may delete the file."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the TCP clients of a node in the sockets and the server's log, and says what later servers demand of them.
 
 The limits were measured with the .NET libraries 3.4 to 22.0 and node-eventstore-client 0.1.13 to 23.10.1.

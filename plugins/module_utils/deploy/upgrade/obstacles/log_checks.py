@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Scans a log for obstacles to an upgrade. Each check takes its survey, and returns the names it concerns."""
 
 from __future__ import annotations

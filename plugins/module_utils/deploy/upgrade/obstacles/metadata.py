@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads the metadata of a stream as old and new servers do (StreamMetadata.cs)."""
 
 from __future__ import annotations

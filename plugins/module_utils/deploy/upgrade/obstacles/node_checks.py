@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Asks a running node for what its log cannot tell: clients, deleted streams and projections."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The one pass over a log, which collects what the checks of an upgrade need.
 
 It remembers nothing of an ordinary stream. Only ``Survey.metadata`` grows without a limit.

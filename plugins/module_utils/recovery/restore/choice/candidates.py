@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Says for each log of a machine where it would be cut, as plain data from which the controller chooses."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the logs on the hosts that have events which a backup lacks, for playbook backups."""
 
 from __future__ import annotations

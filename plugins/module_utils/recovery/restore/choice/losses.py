@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Says what a restore discards of a node's log, and what clients must do afterwards."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """What the logs and backups of a host can restore, for playbook backups."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Chooses the log that is cut, from the surveys of all machines. Does no I/O.
 
 A time means the database as it was then, whichever restores came later. A position refers to the current log. The

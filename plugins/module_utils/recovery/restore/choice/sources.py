@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Lists the logs of a machine that a cut can come from: backups, the nodes' own, and those that restores put aside."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the spans of time to which the logs of a machine can take a cluster back."""
 
 from __future__ import annotations

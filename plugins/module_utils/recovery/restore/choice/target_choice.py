@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Chooses the log that the cluster gets from the surveys of all hosts, and describes it to the operator. No I/O."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the value of restore_until that undoes a restore, from the logs that it has set aside.
 
 That value is the name of a directory. A time could not name the end of a log whose clock has stepped.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Describes the files that a node must have after a restore, and where one host can read them.
 
 A blueprint is made from a backup, or from a log that is cut at a point. Making one copies nothing. For a cut, an offer

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Turns a backup into one for another cluster, in which no password of the first cluster works.
 
 A node is started alone with the backup, where only its machine can reach it, and its users are changed. What it leaves

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """What a restore costs each node, and whether the hosts can afford it. Does no I/O."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Derives an ordinary backup that ends at a cut, and removes such backups after their restore.
 
 Left out, as measured: the donor's index, which a scavenge cleans even if it rewrites no chunk, and ``scavenging.db``,

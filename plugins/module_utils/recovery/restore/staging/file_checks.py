@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Verifies the files of a restore, by the server's MD5 and by the backup's CRC, in the pass that reads them anyway."""
 
 from __future__ import annotations

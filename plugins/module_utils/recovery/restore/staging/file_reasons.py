@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Says with -v why a node keeps or copies each kind of file, in a few lines for any number of files."""
 
 from __future__ import annotations

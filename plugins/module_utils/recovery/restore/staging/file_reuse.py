@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Decides which of a node's files a restore keeps, and which it has to copy. Changes nothing.
 
 A chunk is kept in one of two places:

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Stages a whole backup for an exchange. This serves Windows hosts, whose own files cannot be verified and kept."""
 
 from __future__ import annotations

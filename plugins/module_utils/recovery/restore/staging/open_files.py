@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Checks that a node may open all chunks of a restored log: it would find out only at its start."""
 
 from __future__ import annotations

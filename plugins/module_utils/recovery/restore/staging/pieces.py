@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Describes one file of a restore well enough to recognize it on another host, without reading all of it."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Tells a scavenge from corruption when a restore misses chunks of a running node that it had chosen as its source."""
 
 from __future__ import annotations

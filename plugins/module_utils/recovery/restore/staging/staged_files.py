@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Builds the complete target database in a node's staging directories, while the node runs.
 
 Files that the node already has are hard-linked, so they take no time and no space, and the data that the exchange sets

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The question which backup the operator means, and its answer. ``plugin_utils/recovery/backup_choice.py`` decides."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """What differs in a clone. Its playbook goes through the steps twice.
 
 The first half plans the restore of another cluster's log, and one host makes a copy of that log with new passwords

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Makes the backup of one cluster fit for another, on one host of that cluster.
 
 It starts the installed node with the backup, as a cluster of one that only this host can reach, changes the users, and

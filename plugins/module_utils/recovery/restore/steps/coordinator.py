@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The steps of a restore that concern data: gather, plan, confirm, execute. schedule.py has their order.
 
 clone_steps.py and windows_steps.py say what differs for a clone and for Windows. The decisions are elsewhere too:

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Makes a backup or a log in off-site storage a source of a restore. Runs on the first host.
 
 A log of the repository needs no copy on a host: its files are listed in the report of REPOSITORY, and each node

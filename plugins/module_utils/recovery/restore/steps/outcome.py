@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """What a restore tells the operator at its end: the advice that applies, and then what the cluster now has."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """What a restore is going to do. A dry run prints the plan, and a real run executes it."""
 
 from __future__ import annotations

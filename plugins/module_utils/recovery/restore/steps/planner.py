@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The decisions of the playbooks restore and clone. A dry run makes the same ones. Does no I/O."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Downloads a backup from off-site storage to the backups of a host, unless that has an intact copy.
 
 The backup gets its name only if it is the one that was asked for, and all its files have their checksums. Otherwise

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """What the operator has asked of the playbook restore or clone."""
 
 from __future__ import annotations

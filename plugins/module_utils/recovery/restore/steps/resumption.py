@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Tracks the restore of a whole cluster, so that running it again never discards events written since.
 
 A restore has a name, which becomes the history of the data (history_marker.py). ``CONFIG.restore`` has that name

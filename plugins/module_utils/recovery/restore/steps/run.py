@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """What one task of a restore works with: the request, the plan, the reports of all hosts, and its own host's nodes."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """A restore from its first plan to the exchange of the files: its steps in order, and when each is needed.
 
 Each step is one task of the playbook, so none begins before the last has ended on all hosts. A step is the method of

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Refuses to guess whether a restore is unfinished, where a power cut may have brought back its note.
 
 Earlier releases did not sync the removal of ``CONFIG.restore``. Finishing such a restore once more changes nothing, so

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """What differs in a restore on Windows: no log is read there, so each node gets a full copy of a whole backup."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """What ``stored_task.py`` finds in the repository for the playbooks backups, status and restore."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds the logs of the repository that have events which one log lacks, so that no restore hides them.
 
 Such a log either continues that one, or a restore has abandoned it. A restored node writes and uploads records at its

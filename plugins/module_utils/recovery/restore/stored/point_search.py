@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Decides between the logs on the hosts and those in off-site storage, in the order of ``preferences.list_rules``.
 
 A restore (offsite.py) and an export (exporting/export_source.py) both decide here, so that they get the same events.

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """The order in which a restore or an export prefers its sources. Does no I/O. ../README.md has examples.
 
 The rules are applied in two steps. ``pick_latest`` turns ``latest`` into a name before any log is read, because that

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Chooses the log of the repository that ``latest`` or a time means, and refuses to guess between competing ones."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Finds where a log of the repository has to end for a point, from its last chunks and without a copy of its backup."""
 
 from __future__ import annotations

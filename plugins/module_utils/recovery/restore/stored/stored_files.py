@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Gets the files of a backup in the repository onto a host, and rebuilds the chunks that its segments continue."""
 
 from __future__ import annotations

@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Chooses a backup of the repository, and the segments that continue it, from their names alone. Does no I/O."""
 
 from __future__ import annotations

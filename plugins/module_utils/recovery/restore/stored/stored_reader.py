@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """Reads the end of one log in the repository, and describes it for a restore."""
 
 from __future__ import annotations

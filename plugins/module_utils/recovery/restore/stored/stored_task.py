@@ -1,5 +1,4 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# Private to this collection: may change in any release.
 """What the playbooks read from the repository. Nothing here changes it."""
 
 from __future__ import annotations
