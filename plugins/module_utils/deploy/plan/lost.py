@@ -11,7 +11,7 @@ import typing as t
 from dataclasses import dataclass, field
 
 from ...common.errors import Playbook, Problem, Remedy
-from ...common.playbooks.table import get_rules, list_playbooks_with
+from ...common.playbooks.table import Rules, get_rules, list_playbooks_with
 from ...config.plan_types import Plan, list_voting_nodes
 from .promote_advice import advise_promotion
 
@@ -32,6 +32,10 @@ class Request:
     lost: t.Sequence[str]
     typed: t.Mapping[str, str]
     hosts: t.Collection[str]
+
+    @property
+    def rules(self) -> Rules:
+        return get_rules(self.playbook)
 
     def repeat(self, lost: t.Sequence[str], **more: str) -> Playbook:
         """Return the same run with these lost machines, and without --limit."""
@@ -79,18 +83,18 @@ def awaits_gossip(plan: Plan, request: Request, probes: Probes, members: t.Seque
 
 def _is_new(plan: Plan, request: Request, probes: Probes, host: str) -> bool:
     """Tell whether a new machine has the name of a lost one, and is to get its node."""
-    return request.playbook == "replace" and host not in probes.silent and not plan["hosts"][host]["leaving"]
+    return request.rules.replaces_hosts and host not in probes.silent and not plan["hosts"][host]["leaving"]
 
 
 def _check_names(plan: Plan, request: Request) -> Problem | None:
-    if request.lost and LOST not in get_rules(request.playbook).options:
+    if request.lost and LOST not in request.rules.options:
         return Problem(
             "lost-unknown",
             f"lost is set, and only these playbooks read it: {', '.join(list_playbooks_with(LOST))}",
             "Nothing was changed. Run this one without lost, and leave hosts out with --limit",
         )
     unknown = [name for name in request.lost if name not in plan["hosts"]]
-    if get_rules(request.playbook).lost_by_address:
+    if request.rules.lost_by_address:
         unknown = [name for name in unknown if "." not in name and ":" not in name]
     if not unknown:
         return None
@@ -118,7 +122,7 @@ def _check_gone(
     plan: Plan, request: Request, lost: t.Sequence[str], probes: Probes, members: t.Sequence[MemberFacts]
 ) -> Problem | None:
     """Refuse a lost machine whose node runs, or would start with the next boot."""
-    if request.playbook == "promote":
+    if request.rules.fails_over:
         # The gossip is asked at the planned port, which is a new one if it is the fence.
         running = {*probes.running, *(member["host"] for member in members if member["answers"])}
         return _check_old_site(plan, request, [host for host in lost if host in probes.deployed], running)
@@ -132,7 +136,7 @@ def _check_gone(
         return Problem("lost-node-runs", text, "Nothing was changed", ", ".join(there), [again])
     others = [name for name in request.lost if name not in there]
     remedies = (
-        [Remedy("If that is a mistake", request.repeat(others))] if others or request.playbook != "replace" else []
+        [Remedy("If that is a mistake", request.repeat(others))] if others or not request.rules.replaces_hosts else []
     )
     if any(plan["hosts"][host]["leaving"] for host in there):
         remedies.append(Remedy("To remove the node of a host that leaves", Playbook("scale")))
@@ -192,9 +196,7 @@ def _check_majority(plan: Plan, request: Request, lost: t.Sequence[str]) -> Prob
 def _may_promote(plan: Plan, request: Request, lost: t.Sequence[str]) -> bool:
     """Tell whether replicas are left. For playbook promote, the inventory may call them voters already."""
     left = [machine for host, machine in plan["hosts"].items() if host not in lost]
-    return any(
-        node["role"] != "voting" or request.playbook == "promote" for machine in left for node in machine["nodes"]
-    )
+    return any(node["role"] != "voting" or request.rules.fails_over for machine in left for node in machine["nodes"])
 
 
 def _check_limit(plan: Plan, request: Request, lost: t.Sequence[str]) -> Problem | None:
@@ -204,7 +206,7 @@ def _check_limit(plan: Plan, request: Request, lost: t.Sequence[str]) -> Problem
         text = f"--limit leaves only hosts that are declared lost: {', '.join(lost)}"
         return Problem("no-machines", text, f"Nothing was changed. Use one of these in --limit: {', '.join(present)}")
     unasked = [host for host in lost if host not in request.hosts]
-    if request.playbook != "restore" or not unasked or not all(host in request.hosts for host in present):
+    if not request.rules.replaces_data or not unasked or not all(host in request.hosts for host in present):
         return None
     text = "declared lost, but --limit keeps the playbook from checking that its node cannot start with the old data"
     remedy = Remedy("To check that and restore all other hosts", request.repeat(request.lost))
@@ -214,7 +216,7 @@ def _check_limit(plan: Plan, request: Request, lost: t.Sequence[str]) -> Problem
 def _check_successor(plan: Plan, request: Request, lost: t.Sequence[str]) -> Problem | None:
     """Refuse playbook replace if no machine is there to take the place of a lost one."""
     staying = [host for host in lost if not plan["hosts"][host]["leaving"]]
-    if request.playbook != "replace" or not staying or len(staying) < len(request.lost):
+    if not request.rules.replaces_hosts or not staying or len(staying) < len(request.lost):
         return None
     return Problem(
         "machine-unreachable",

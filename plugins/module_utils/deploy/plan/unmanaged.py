@@ -59,7 +59,7 @@ def check_playbook(plan: Plan, playbook: str) -> Problem | None:
     if not plan.get("is_unmanaged") or playbook not in table.PLAYBOOKS or table.PLAYBOOKS[playbook].takes_unmanaged:
         return None
     refusal = refuse(f"playbook {playbook}")
-    if playbook not in ("restore", "repair", "clone"):
+    if not table.PLAYBOOKS[playbook].replaces_data:
         return refusal
     export = suggest_export("To write a data directory for the node", plan["cluster_name"])
     return Problem(CODE, refusal.text, "", remedies=[export])

@@ -14,6 +14,7 @@ from dataclasses import dataclass, field
 from ...common import server_traits
 from ...common.endpoint import Endpoint, is_ip
 from ...common.errors import Playbook, Problem, Remedy
+from ...common.playbooks.table import get_rules
 from ...config import addresses
 from ...config.plan_types import MachinePlan, Plan, list_machine_servers, read_service_name
 from ..plan.host_addresses import list_machine_addresses
@@ -95,7 +96,7 @@ def decide(plan: Plan, looks: HostStates, host: str) -> Decision:
 
 def find_refusals(playbook: str, plan: Plan, looks: HostStates) -> list[Problem]:
     """Return the problems of all hosts, if the playbook is about to deploy their tables."""
-    return list_problems(plan, looks) if playbook == "site" else []
+    return list_problems(plan, looks) if get_rules(playbook).is_whole_deployment else []
 
 
 def list_problems(plan: Plan, looks: HostStates) -> list[Problem]:

@@ -6,6 +6,7 @@ from __future__ import annotations
 import typing as t
 
 from ...common.errors import format_problem_lines, read_problem
+from ...common.playbooks.table import WayBack, get_rules
 from ...common.versions import is_newer
 from ...config.translation import Change, translate_environment
 from ..plan import starts
@@ -17,14 +18,13 @@ if t.TYPE_CHECKING:
     from ...config.state_types import HostState
     from ..plan.services import ServiceCall
 
-_AFTER_FULL_STOP = ("site", "start")
-
 
 def goes_back(playbook: str, version: str, abandon: str, last_version: str) -> bool:
     """Tell whether upgrade_abandon or preflight_last_version asks this playbook for a return to ``version``."""
-    if playbook == "restore":
+    way_back = get_rules(playbook).way_back
+    if way_back is WayBack.WITH_DATA:
         return last_version == version
-    return playbook in (*_AFTER_FULL_STOP, "rolling_upgrade") and is_newer(abandon, version)
+    return way_back is not None and is_newer(abandon, version)
 
 
 def fit_to_version(plan: Plan, playbook: str) -> tuple[Plan, list[str]]:
@@ -34,9 +34,10 @@ def fit_to_version(plan: Plan, playbook: str) -> tuple[Plan, list[str]]:
     """
     changes: list[Change] = []
     hosts = {host: _translate_machine(machine, plan["version"], changes) for host, machine in plan["hosts"].items()}
-    if playbook in _AFTER_FULL_STOP:
+    is_stopped = get_rules(playbook).way_back is WayBack.AFTER_FULL_STOP
+    if is_stopped:
         hosts = {host: _without_package(machine) for host, machine in hosts.items()}
-    left_out = [problem for problem in plan["problems"] if _is_of_another_version(problem, playbook)]
+    left_out = [problem for problem in plan["problems"] if _is_of_another_version(problem, is_stopped=is_stopped)]
     problems = [problem for problem in plan["problems"] if problem not in left_out]
     fitted: Plan = {**plan, "hosts": hosts, "problems": problems}
     if left_out or changes:
@@ -44,8 +45,8 @@ def fit_to_version(plan: Plan, playbook: str) -> tuple[Plan, list[str]]:
     return fitted, [*format_problem_lines(left_out), *dict.fromkeys(f"- {change}" for change in changes)]
 
 
-def _is_of_another_version(problem: ProblemFacts, playbook: str) -> bool:
-    if problem["code"] == "unknown-option" and playbook in _AFTER_FULL_STOP:  # not even a typo keeps the cluster down
+def _is_of_another_version(problem: ProblemFacts, *, is_stopped: bool) -> bool:
+    if problem["code"] == "unknown-option" and is_stopped:  # not even a typo keeps the cluster down
         return True
     return (
         problem["code"] in ("unknown-variable", "unknown-option", "wrong-option") and problem.get("subject") == VERSION
