@@ -22,7 +22,7 @@ def make_task(variables: t.Mapping[str, t.Any] | None = None, *, check: bool = F
 
     def execute(module_args: dict[str, str], **_how: object) -> Values:
         try:
-            return calls.serve(module_args["call"], check_mode=check)
+            return calls.serve(module_args["call"])
         except EventStoreError as error:
             return {"failed": True, **error.facts()}
 

@@ -16,10 +16,11 @@ def read_only(function: _Function) -> _Function:
     return function
 
 
-def adapt_keywords(function: t.Callable[..., object], keywords: t.Mapping[str, object]) -> dict[str, object]:
-    """Return the keywords of a call in a dry run. Raise TypeError for a function that would change its host."""
+def require_harmless(function: t.Callable[..., object], keywords: t.Mapping[str, object]) -> None:
+    """Raise TypeError unless a dry run may make this call. The caller must pass ``check=True`` itself."""
+    name = function.__qualname__
     if CHECK in inspect.signature(function).parameters:
-        return {**keywords, CHECK: True}
-    if not getattr(function, "is_read_only", False):
-        raise TypeError(f"a dry run cannot call {function.__qualname__}: it has no keyword check, and is not read_only")
-    return dict(keywords)
+        if not keywords.get(CHECK):
+            raise TypeError(f"a dry run cannot call {name} without check=True: pass check=task.is_dry_run")
+    elif not getattr(function, "is_read_only", False):
+        raise TypeError(f"a dry run cannot call {name}: it has no keyword check, and is not read_only")

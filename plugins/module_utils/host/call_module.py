@@ -16,7 +16,7 @@ def main() -> None:
 
     def serve() -> dict[str, t.Any]:
         try:
-            return calls.serve(module.params["call"], check_mode=module.check_mode)
+            return calls.serve(module.params["call"])
         except Exception:
             module.hide(_find_secrets(transport.decode(module.params["call"])))  # a masked answer could not be read
             raise

@@ -57,16 +57,17 @@ class Action(t.Protocol):
 def call(action: Action, function: t.Callable[P, R], /, *arguments: P.args, **keywords: P.kwargs) -> R:
     """Run a function, or a method of a record, on the host of an action. Raise ModuleFailed if it fails.
 
-    In a dry run its keyword ``check`` is true. A function without that keyword must then be ``read_only``.
+    A dry run must pass ``check=True``, or call a function that is ``read_only``. Any other call raises TypeError.
     """
     if action.is_on_windows:
         raise HostError(f"{action.target} runs Windows, where this task is not available", hint="Nothing was changed")
-    given = dry_runs.adapt_keywords(function, keywords) if action.is_dry_run else keywords
+    if action.is_dry_run:
+        dry_runs.require_harmless(function, keywords)
     if not action.limits_time:
         action.retire_dead_connection()
     with _hide_answer(action):
         result = action.run_module(
-            {"call": calls.pack(function, arguments, given)}, module_name=_make_module(function.__module__)
+            {"call": calls.pack(function, arguments, keywords)}, module_name=_make_module(function.__module__)
         )
     result.pop("invocation", None)
     if "ansible_facts" in result:  # the Python that Ansible has found, which each task would search for again

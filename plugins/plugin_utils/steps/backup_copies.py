@@ -87,7 +87,7 @@ class Copies:
         transfer.Machine(self._task).receive(source, path, _locate_there(order), order.data, order.index or None)
 
     def _put(self, order: Order, *, only_copies: bool) -> Outcome:
-        return self._task.call(node_restore.restore_backup, order, only_copies=only_copies)
+        return self._task.call(node_restore.restore_backup, order, only_copies=only_copies, check=self._task.is_dry_run)
 
 
 class WindowsCopies(Copies):

@@ -40,6 +40,6 @@ def write(task: Task) -> StepResult:
         until=host_backups.read_until(task),
     )
     task.shows_progress = True
-    for line in task.call(export.run, query, access, dest, given.read("export_owner") or "", check=False):
+    for line in task.call(export.run, query, access, dest, given.read("export_owner") or "", check=task.is_dry_run):
         show(line)
     return {"changed": True}

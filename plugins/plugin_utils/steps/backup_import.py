@@ -33,7 +33,7 @@ def import_copy(task: Task) -> StepResult:
         repository=host_backups.locate_repository(task),
     )
     task.shows_progress = True
-    imported = task.call(imported_backup.run, request, check=False)
+    imported = task.call(imported_backup.run, request, check=task.is_dry_run)
     for line in imported_backup.format_result(imported, check=task.is_dry_run):
         task.say(line)
     return {"changed": imported.is_changed, "warnings": imported.warnings}

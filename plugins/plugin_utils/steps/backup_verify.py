@@ -56,7 +56,7 @@ def verify_repository(task: Task) -> None:
     request, drill = _read_request(task), Reader.of(task).read_if_defined(_DRILL) or ""
     path, wanted = settings.locate(task.host_plan), repository_access.read_settings(task)
     task.shows_progress = True
-    verified = task.call(repository_proof.verify, request, path, drill_dir=drill, wanted=wanted, check=False)
+    verified = task.call(repository_proof.verify, request, path, drill_dir=drill, wanted=wanted, check=task.is_dry_run)
     notes.keep(_STORED, verified)
     for warning in verified.warnings:
         task.warn(warning)
@@ -71,7 +71,7 @@ def end_alarm(task: Task) -> None:
     """Tell the jobs of this host that the whole repository has passed on another."""
     verified, data = notes.need(_STORED), host_backups.locate_notes(task)
     if verified.is_whole and data:
-        task.call(backup_proof.end_alarm, data, has_drilled=verified.has_drilled, check=False)
+        task.call(backup_proof.end_alarm, data, has_drilled=verified.has_drilled, check=task.is_dry_run)
 
 
 def require_backup(task: Task) -> None:
@@ -112,7 +112,7 @@ def _read_request(task: Task) -> backup_proof.Request:
 def _start_node(task: Task, request: backup_proof.Request) -> bool:
     """Verify a backup of this host and print the result. Return False if there is no such backup."""
     task.shows_progress = True
-    verified = task.call(backup_proof.verify, request, host_backups.locate_backups(task), check=False)
+    verified = task.call(backup_proof.verify, request, host_backups.locate_backups(task), check=task.is_dry_run)
     if verified is None:
         return False
     for warning in verified.warnings:

@@ -80,7 +80,7 @@ def cut(task: Task) -> StepResult | None:
             made = cut_task.derive(query._replace(path=run.request.fetch_directory, data=()), offer)
         Copies(task, run.request.fetch_directory).send(_order_source(run, made.backup))
     else:
-        made = task.call(cut_task.derive, query, offer)
+        made = task.call(cut_task.derive, query, offer, check=task.is_dry_run)
     notes.keep(_CUT, made.backup)
     backup_verify.verify_cut(task, backup=made.backup)
     return {"changed": made.is_new}
@@ -96,7 +96,7 @@ def replace_passwords(task: Task) -> StepResult | None:
         return None
     order = _order_copy(task, run)
     if order.draft or Copies(task, run.request.fetch_directory).send(_order_source(run, order.source.backup)):
-        made = task.call(clone_task.make_copy, order)
+        made = task.call(clone_task.make_copy, order, check=task.is_dry_run)
         notes.keep(clone_steps.COPY, made.backup)
         if made.blueprint:
             run.record_staged_clone(made.blueprint)
@@ -140,7 +140,9 @@ def _read_logins(task: Task) -> clone_task.Logins:
 def remove_copies(task: Task) -> StepResult:
     """DELETE the copies with new passwords from this host, and on the first host from the controller."""
     run, name = restore_host.open_run(task), task.plan["cluster_name"]
-    removals = [task.call(remove_data.remove_clone_copies, f"{run.locate_backups().path}/{name}")]
+    removals = [
+        task.call(remove_data.remove_clone_copies, f"{run.locate_backups().path}/{name}", check=task.is_dry_run)
+    ]
     if run.is_first_host:
         with restore_host.report_failures():
             removals.append(remove_data.remove_clone_copies(os.path.realpath(f"{run.request.fetch_directory}/{name}")))

@@ -126,7 +126,9 @@ def write(task: Task) -> StepResult | None:
         _require_rules(task, fence)
     if fences.get_decision():
         _require_opened(task, fence)
-    return _report_change(task.call(host_work.replace_record, task.host_plan["config_dir"], fence))
+    return _report_change(
+        task.call(host_work.replace_record, task.host_plan["config_dir"], fence, check=task.is_dry_run)
+    )
 
 
 def _require_opened(task: Task, fence: Fence | None) -> None:
@@ -172,7 +174,9 @@ def remove(task: Task) -> StepResult | None:
     deployed = get_host_state(task.variables).get("deployed")
     if task.is_on_windows or (deployed is not None and "fence" not in deployed):
         return None
-    return _report_change(task.call(host_work.replace_record, task.host_plan["config_dir"], None))
+    return _report_change(
+        task.call(host_work.replace_record, task.host_plan["config_dir"], None, check=task.is_dry_run)
+    )
 
 
 def shut_out(task: Task) -> StepResult | None:
@@ -184,7 +188,9 @@ def shut_out(task: Task) -> StepResult | None:
     if not change:
         return None
     services = [entry["name"] for entry in build_service_entries(task.host_plan)]
-    return _report_change(task.call(host_work.deny_addresses, services, task.plan["provider"], change))
+    return _report_change(
+        task.call(host_work.deny_addresses, services, task.plan["provider"], change, check=task.is_dry_run)
+    )
 
 
 def _report_change(difference: host_work.Difference) -> StepResult:

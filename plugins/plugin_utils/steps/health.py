@@ -137,6 +137,7 @@ def _ask_own_host(task: Task, enable: list[str], watch: Watch, leader: Target) -
                 enable=enable,
                 watch_s=watch.seconds,
                 only_system=plans_only_system_projections(task.plan),
+                check=task.is_dry_run,
             )
         except ModuleFailed as failure:
             reason = f"the check on {host} has failed with: {' '.join(str(failure).split())}"

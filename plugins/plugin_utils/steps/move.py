@@ -72,7 +72,7 @@ def copy_running(task: Task) -> StepResult:
     planned = _recall(task)
     if task.is_dry_run or planned.is_down or not planned.directories:
         return _SKIPPED
-    return _describe(_copy(task, check=False))
+    return _describe(_copy(task, check=task.is_dry_run))
 
 
 def revive(task: Task) -> StepResult:
@@ -97,7 +97,7 @@ def stop(task: Task) -> StepResult:
 
 def copy_rest(task: Task) -> StepResult:
     """Finish the copy. It fails if this run does not hold the stopped nodes any more."""
-    done = _copy(task, check=False)
+    done = _copy(task, check=task.is_dry_run)
     notes.keep(PLANNED.of(task.host), _recall(task)._replace(is_copied=True))
     return _describe(done)
 

@@ -68,7 +68,7 @@ def install(task: Task) -> StepResult:
 
 
 def _install_and_reboot(task: Task) -> HostUpdates:
-    found = _update(task, check=False)
+    found = _update(task, check=task.is_dry_run)
     _report(task, found, "installed")
     if not found.reboot:
         return found
@@ -116,7 +116,7 @@ class Protected(AnyResult):
 
 def protect(task: Task, *, services: list[str]) -> Protected:
     """Keep automatic updates from restarting these services of a Linux host, and warn if they reboot it."""
-    found = site_look.recall_protection(task) or task.call(host_updates.protect, services)
+    found = site_look.recall_protection(task) or task.call(host_updates.protect, services, check=task.is_dry_run)
     _warn_of_reboots(task, found.unattended_reboot)
     return {"changed": bool(found.changes), "unattended_reboot": found.unattended_reboot, **_make_diff(found.changes)}
 

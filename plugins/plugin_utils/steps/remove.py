@@ -56,7 +56,9 @@ def data(task: Task, *, only_check: bool) -> StepResult:
             "again, or exclude these hosts with --limit."
         )
     nodes = {node["config"]: node["data"] for node in task.host_plan["nodes"] if node["data"]}
-    done = _remove(task, [path for paths in nodes.values() for path in paths], nodes, check=only_check)
+    done = _remove(
+        task, [path for paths in nodes.values() for path in paths], nodes, check=only_check or task.is_dry_run
+    )
     return {"records": []} if only_check else {**done, "records": _list_records(task)}
 
 

@@ -137,7 +137,9 @@ def send_to_leader(run: UpgradeRun, method: str, path: str) -> tuple[int, str]:
     address = next(each["address"] for each in run.plan["endpoints"] if each["name"] == leader.name)
     try:
         if machine["platform"] != "windows":
-            return upgrade_scan.call_on(run.task, host, queries.ask, address, login, requests)[0]
+            return upgrade_scan.call_on(
+                run.task, host, queries.ask, address, login, requests, check=run.task.is_dry_run
+            )[0]
         place = locate_data(machine["nodes"][0])
         node = Node(leader.name, machine["nodes"][0]["config"], place.db, place.index, address)
         with visit_host(run.task, host) as visitor, migration.open_source(visitor, node, lambda: login) as source:

@@ -207,7 +207,7 @@ def replace_note(task: Task, content: str, old_indexes: t.Sequence[str] = ()) ->
 def replace_file(task: Task, path: str, content: str, old_indexes: t.Sequence[str] = ()) -> bool:
     """Do as ``host_files.replace`` on the task's host, whichever platform it has."""
     if not task.is_on_windows:
-        return task.call(host_files.replace, Path(path), content, old_indexes, check=False)
+        return task.call(host_files.replace, Path(path), content, old_indexes, check=task.is_dry_run)
     from ..windows import upgrade_files
 
     with task.open_windows() as host:

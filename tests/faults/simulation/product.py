@@ -76,7 +76,7 @@ RESERVE_BYTES = node_copy.RESERVE_BYTES  # that must stay free on a data disk
 _OWNER = "operator@controller:1:simulation"
 _MODULES: dict[str, t.Callable[[Values, bool], Values]] = {
     "es_backup": lambda given, check: node_upload.run(_fill(es_backup.ARGUMENTS, given), check=check),
-    "es_step": lambda given, check: calls.serve(given["call"], check_mode=check),
+    "es_step": lambda given, _check: calls.serve(given["call"]),
 }
 _WITHOUT_DATA = ("es_step", "set_fact", "debug", "quorum")  # tasks and roles that change no database
 
@@ -506,8 +506,9 @@ class _Restore(_Action, es_step.ActionModule):  # type: ignore[misc]  # as above
             return es_step.ActionModule.act(self)
 
     def call(self, function: t.Any, /, *arguments: object, **keywords: object) -> t.Any:
-        given = dry_runs.adapt_keywords(function, keywords) if self.is_dry_run else keywords
-        result = _run_module("es_step", {"call": calls.pack(function, arguments, given)})
+        if self.is_dry_run:
+            dry_runs.require_harmless(function, keywords)
+        result = _run_module("es_step", {"call": calls.pack(function, arguments, keywords)})
         if result.get("failed"):
             raise ModuleFailed(result)
         return calls.unpack(self.host, function, result)

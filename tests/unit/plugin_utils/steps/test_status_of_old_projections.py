@@ -29,7 +29,7 @@ FAULTED = {"projections": [{"name": "totals", "status": "Faulted", "stateReason"
 
 def call_here(host: str, function: t.Any, *arguments: object, **keywords: object) -> object:
     assert host == LEADER.host
-    return calls.unpack(host, function, calls.serve(calls.pack(function, arguments, keywords), check_mode=False))
+    return calls.unpack(host, function, calls.serve(calls.pack(function, arguments, keywords)))
 
 
 @pytest.mark.parametrize(

@@ -195,7 +195,7 @@ class RestoreCoordinator:
         if host == CONTROLLER:
             found = blueprint.describe(self._controller_query, offers)
         else:
-            found = run.call(cut_task.describe, self._query, offers)
+            found = run.call(cut_task.describe, self._query, offers, check=run.request.is_dry_run)
         with run.update_report(host) as report:
             report.blueprint = found.blueprint
             report.source_errors = [f"{host or 'controller'}: {error}" for error in found.errors]
@@ -437,7 +437,7 @@ class RestoreCoordinator:
             changed |= self._finish(run.order(node))
         if request.point is not None and (cluster := self._find_derived_backups()):
             with run.state.lock_note("restore cuts"):  # hosts may share the directory
-                run.call(cut_task.remove, self._query._replace(cluster=cluster))
+                run.call(cut_task.remove, self._query._replace(cluster=cluster), check=run.request.is_dry_run)
                 if run.is_first_host:
                     cut_task.remove(self._controller_query._replace(cluster=cluster))
         if run.is_first_host:
@@ -451,7 +451,7 @@ class RestoreCoordinator:
         return changed
 
     def _finish(self, order: Order) -> bool:
-        return self._run.call(node_restore.finish, order)
+        return self._run.call(node_restore.finish, order, check=self._run.request.is_dry_run)
 
     def _find_derived_backups(self) -> str:
         """Return the cluster among whose backups this host may have derived ones, as 2.3.0 made them; else empty."""
@@ -464,7 +464,7 @@ class RestoreCoordinator:
         review = run.read_report(run.host).review
         for node, old_log in zip(run.nodes, review["replaced"] if review else ()):
             if not old_log:
-                changed |= run.call(node_restore.remove_empty_old_data, run.order(node))
+                changed |= run.call(node_restore.remove_empty_old_data, run.order(node), check=run.request.is_dry_run)
         return self._keep_backup() or changed
 
     def _keep_backup(self) -> bool:

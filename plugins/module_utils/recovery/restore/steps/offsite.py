@@ -206,9 +206,9 @@ class Offsite:
         self._require_linux("eventstore_backup_repository" if is_stored else "eventstore_backup_receive")
         query = run.locate_backups()._replace(backup=name)
         if is_stored:
-            run.call(receive_task.from_repository, query, self._repository)
+            run.call(receive_task.from_repository, query, self._repository, check=run.request.is_dry_run)
         else:
-            run.call(receive_task.with_command, query, request.receive_command)
+            run.call(receive_task.with_command, query, request.receive_command, check=run.request.is_dry_run)
         self.downloaded.append(name)
 
     def _list_repository(self, wanted: str) -> Listing | None:

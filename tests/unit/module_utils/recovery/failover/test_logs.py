@@ -92,7 +92,7 @@ def test_nothing_is_touched_in_check_mode_or_after_someone_has_released_the_hold
 ) -> None:
     before = read_files(Path(held_node.db))
     with pytest.raises(TypeError, match="a dry run cannot call"):
-        dry_runs.adapt_keywords(change, {})
+        dry_runs.require_harmless(change, {})
     holds.release(held_node.config)
     with pytest.raises(ServiceError, match="hold-lost"):
         change(held_node, *arguments)

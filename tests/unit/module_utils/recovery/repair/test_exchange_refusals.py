@@ -32,9 +32,9 @@ class Repair:
         self._tag = self._node.begin(self._plan, check=False)[0]
 
     def apply(self, *, check: bool = False) -> dict[str, t.Any]:
-        call = calls.pack(self._node.apply, [self._plan], {"tag": self._tag, "hold_owner": "me", "check": False})
+        call = calls.pack(self._node.apply, [self._plan], {"tag": self._tag, "hold_owner": "me", "check": check})
         try:
-            return calls.serve(call, check_mode=check)
+            return calls.serve(call)
         except EventStoreError as error:
             return error.facts()
 
