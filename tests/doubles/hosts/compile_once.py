@@ -18,13 +18,14 @@ CACHE = "/var/cache/compile-once"
 _compile_source = zipimport._compile_source  # type: ignore[attr-defined]  # private, so the stubs lack it
 
 
-def compile_once(path: str, source: bytes) -> types.CodeType:
+def compile_once(path: str, source: bytes, *module: str) -> types.CodeType:
+    """From Python 3.15 on, the importer also passes the name of the module."""
     kept = f"{CACHE}/{_imp.source_hash(0, source).hex()}"
     try:
         with open(kept, "rb") as stream:
             code: types.CodeType = marshal.loads(stream.read())  # noqa: S302 -- only root writes there
     except (OSError, EOFError, ValueError):
-        code = _compile_source(path, source)
+        code = _compile_source(path, source, *module)
         if os.access(CACHE, os.W_OK):
             with open(f"{kept}.{os.getpid()}", "wb") as copy:
                 marshal.dump(code, copy)
