@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.doubles import corruption
+from tests.doubles import corruption, host_python
 from tests.support.lab_site import HOSTS, Site, as_needed, curl, has_full_cluster, lose_power, wait_for
 
 RESTORE, REPAIR, CONFIRMED = "playbooks/restore.yml", "playbooks/repair.yml", ("-e", "stop_cluster=cluster1")
@@ -155,11 +155,9 @@ def test_a_backup_replaces_a_corrupt_scavenged_chunk_on_a_full_disk(
     (name,) = set(re.findall(r"\d{8}T\d{6}Z-node.-database", site.done("playbooks/backup.yml", *where)))
     orders.write(padding=60_000)
     corruption.flip(orders.find_scavenged("node1"), 200)
-    python, earlier = tmp_path / "python", list_old_data(site)
-    first_line, _newline, rest = (site.folder / "python").read_text().partition("\n")
+    earlier = list_old_data(site)
     used = sum({chunk.stat().st_ino: chunk.stat().st_size for chunk in full.rglob("chunk-*")}.values())
-    python.write_text(first_line + FULL_DISK.format(data=str(full), used=used) + rest)
-    python.chmod(0o755)
+    python = host_python.install(tmp_path / "python", FULL_DISK.format(data=str(full), used=used))
     asked = (*where, "-e", f"ansible_python_interpreter={python}", "-e", f"backup_name={name}", *CONFIRMED)
     said = site.done(RESTORE, *asked, "-e", "restore_discard=cluster1")
     assert "The old data on node1 are DELETED" in said
