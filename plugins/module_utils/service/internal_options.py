@@ -17,6 +17,7 @@ NAMES_IN_CLUSTER = (
     "data",
     "corrupt",
     "starting",
+    "is_playbooks_hold",
     "hold_arguments",
     "hold_limit",
     "hold_owner",

@@ -7,13 +7,14 @@ A call has three sources: the plan, the ``Intent`` of the playbook, and the ``Co
 from __future__ import annotations
 
 import typing as t
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from ...module_utils.common.errors import ConfigError
 from ...module_utils.deploy.plan.services import build_service_arguments, build_service_entries
 from ...module_utils.deploy.upgrade.turns import REGISTERED
 from ...module_utils.host.coordination import ModuleFailed
 from ...module_utils.service.providers import keep_installed
+from ..common import current_playbook
 from ..common.action import TaskFailure
 from ..common.inventory_variables import Reader
 from ..common.playbook_options import read_given
@@ -37,6 +38,7 @@ class Intent:
     only: t.Sequence[str] | None = None  # the names of the services; None: all
     redefine: t.Sequence[str] = ()  # the parts of an installed unit that may change; see keep_installed.PARTS
     hold: str = ""  # the operation for which stopped nodes stay down, and which may start them
+    is_users_hold: bool = False  # ``hold`` is a name that a user has chosen, not a playbook
     hold_arguments: t.Mapping[str, object] = field(default_factory=dict)  # the options that finish that operation
     override: str | None = None  # in place of the operator's stop_cluster; with "", the quorum is protected in any case
     is_maintenance: bool = False  # the host will be away for a while, so all other nodes must be in sync
@@ -60,6 +62,12 @@ class Consent:
     stop_wait: float | None = None
     reset_connections: bool | None = None
     last_version: str = ""  # the version to which the data belong
+
+
+def add_hold(intent: Intent, name: str) -> Intent:
+    """Return the intent for the operation that a value of services_hold names."""
+    is_users = bool(name) and not current_playbook.find_operation(name).is_playbook
+    return replace(intent, hold=name, is_users_hold=is_users)
 
 
 def read_consent(variables: t.Mapping[str, t.Any], templar: t.Any) -> Consent:
@@ -108,6 +116,7 @@ def build_cluster(plan: Plan, intent: Intent, consent: Consent) -> Arguments:
         "new": consent.new_cluster,
         "break_lease": consent.break_lease,
         "hold": intent.hold,
+        "is_playbooks_hold": bool(intent.hold) and not intent.is_users_hold,
         "hold_arguments": dict(intent.hold_arguments),
         "release_hold": consent.release_hold,
         "maintenance": intent.is_maintenance,

@@ -20,6 +20,7 @@ from ...module_utils.cluster.gossip import query
 from ...module_utils.common.errors import EventStoreError, ServiceError, read_problem
 from ...module_utils.common.untrusted_input import parse_json
 from ...module_utils.service.stopping import handover, preparation
+from ...module_utils.service.stopping.cluster_options import ClusterOptions
 from ...module_utils.service.stopping.peers import OPTIONS
 from ...module_utils.service.stopping.preparation import HandedOver
 from ..cluster import endpoint_hosts
@@ -176,7 +177,7 @@ def hand_over(
     whole = boolean(cluster.get("whole") or False, strict=False)
     maintenance = boolean(cluster.get("maintenance") or False, strict=False)
     is_forced = bool(cluster.get("override"))
-    is_exempt = preparation.is_exempt(str(cluster.get("hold")), removes=removes)
+    is_exempt = preparation.is_exempt(ClusterOptions.parse(cluster).operation, removes=removes)
     stop = preparation.PlannedStop(host, leaving, batch.hosts, is_forced, is_exempt, wait_s, whole, check, maintenance)
     turn = stop.await_turn(look)
     if turn.successors and not (turn.refusal or check or operator.rehearse()):

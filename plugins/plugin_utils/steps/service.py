@@ -42,11 +42,10 @@ def read_intent(task: Task) -> Intent:
         return default if found is None else found
 
     written = [keep_installed.ALL] if read("is_written", False) else []  # the unit must match the new files
-    return Intent(
+    intent = Intent(
         state=read("state", "started"),
         only=read("only", None),
         redefine=[*read("redefine", []), *written],
-        hold=read("hold", ""),
         hold_arguments=read("hold_arguments", {}),
         override=read("override", None),
         has_next_turn=schedule.is_followed(task),
@@ -55,6 +54,7 @@ def read_intent(task: Task) -> Intent:
         previous=read("previous", None),
         revives=read("revive", True),
     )
+    return service_calls.add_hold(intent, read("hold", ""))
 
 
 def revive(task: Task) -> StepResult:

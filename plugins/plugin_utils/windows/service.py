@@ -222,7 +222,7 @@ class WindowsService:
 
     def _refuse_wrong_files(self, occasion: StartReason) -> None:
         """Raise ServiceError if the running server, or a node of its manager, would refuse its changed file."""
-        is_maintenance = occasion is StartReason.HOLD and self._peers and self._peers.hold == "patch"
+        is_maintenance = occasion is StartReason.HOLD and self._peers and self._peers.operation.traits.reboots
         if self._staged or not self._server.found.runs or not (occasion is StartReason.RESTART or is_maintenance):
             return
         written = self._files.planned.written
@@ -383,7 +383,8 @@ class WindowsService:
         if found.state is None:
             return
         self._result.change(self._name, "installed\n", "")
-        is_replaced = self._peers and self._peers.hold == "restore"  # the task has the program of another version
+        # The task then has the program of another version.
+        is_replaced = self._peers and self._peers.operation.traits.may_change_version
         if not found.settings.is_deleted and (self._is_node or is_replaced):
             self._change(services.delete(self._name))
         elif not found.settings.is_deleted:

@@ -72,7 +72,7 @@ def test_the_leader_stays_while_a_group_would_skip_events(nodes: ModernNodes) ->
     with pytest.raises(EventStoreError, match="subscription-would-skip"):
         prepare_stop(follower, {"override": "cluster1", "wait": 0})
     assert prepare_stop(follower) == ""
-    assert prepare_stop(leader, {"override": "cluster1", "hold": "restore"}) == ""
+    assert prepare_stop(leader, {"override": "cluster1", "hold": "restore", "is_playbooks_hold": True}) == ""
     assert "were not checked" in prepare_stop(leader, eventstore_admin_password="")
     assert (nodes.leader(), group(nodes, "$all/billing")["waiting"]) == (leader, 50)
 

@@ -58,7 +58,9 @@ def test_a_node_that_could_not_start_again_is_not_stopped_for_an_operation(place
     assert place.run(arguments)["changed"]
     running = place.processes()
     (place.path / "eventstored").chmod(0o644)
-    refused = place.run({**arguments, "cluster": {"name": "c", "override": "c", "hold": "patch"}}, "stopped")
+    refused = place.run(
+        {**arguments, "cluster": {"name": "c", "override": "c", "hold": "patch", "is_playbooks_hold": True}}, "stopped"
+    )
     assert "is not executable" in refused["msg"]
     assert place.processes() == running
     assert not (place.path / "database.yaml.hold").exists()

@@ -404,7 +404,9 @@ def test_a_new_check_before_the_start_requires_no_restart(place, world):
 
 @pytest.mark.parametrize("check", [False, True])
 @pytest.mark.parametrize("change", ["option", "directory"])
-@pytest.mark.parametrize("task", [{"state": "restarted"}, {"state": "stopped", "cluster": {"hold": "patch"}}])
+@pytest.mark.parametrize(
+    "task", [{"state": "restarted"}, {"state": "stopped", "cluster": {"hold": "patch", "is_playbooks_hold": True}}]
+)
 def test_a_node_that_could_not_start_again_is_not_stopped(place, world, task, change, check):
     logs = place.path / "old logs"
     logs.mkdir()

@@ -17,9 +17,9 @@ def test_the_stored_hold_is_read_and_has_what_a_new_one_has(tmp_path: Path) -> N
     assert (hold.migration, hold.owner, hold.may_be_released) == (MIGRATION, "alice@controller:4242:old1", False)
     assert "migrate -e eventstore_inventory_group=new -e stop_cluster=orders`" in boot.find_obstacle(CONFIG)
     config = str(tmp_path / "database.yaml")
-    holds.acquire(config, "migrate", hold.owner, arguments=MIGRATION.to_arguments(), version="3.4.0")
+    holds.acquire(config, "migrate", hold.owner, arguments=MIGRATION.to_arguments(), version="3.4.0", is_playbook=True)
     written = Path(f"{config}.hold").read_text().replace(holds.read_hold(config).since, hold.since)
-    assert json.loads(written) == json.loads(Path(f"{CONFIG}.hold").read_text())["hold"]
+    assert json.loads(written) == {**json.loads(Path(f"{CONFIG}.hold").read_text())["hold"], "is_playbook": True}
 
 
 def test_a_hold_of_2_10_belongs_to_any_cluster_of_its_group(tmp_path: Path) -> None:

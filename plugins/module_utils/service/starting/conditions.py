@@ -14,6 +14,7 @@ from dataclasses import dataclass, field, replace
 
 from ...cluster.gossip.view import ClusterView
 from ...common.errors import Again, Playbook, Problem, Remedy
+from ...common.playbooks.table import Operation
 from ...common.quorum import count_common_nodes, quorum
 from ...common.sentences import EMPTY_HINT
 from ...common.versions import is_newer
@@ -112,7 +113,7 @@ class StartContext:
     """A service that is to run. ``obstacles``: why its program would not come up, as its platform has found them.
 
     ``size_before``: the ClusterSize with which it runs until its stop. ``keeps_down``: it is a built-in manager, which
-    can start some nodes and keep others down. ``operation``: the playbook of the task, if that holds nodes.
+    can start some nodes and keep others down. ``operation``: that for which the task holds nodes.
     ``hold_owner``: set if this run has held the nodes. ``hold_arguments``: those of the operation.
     ``survey``: takes the place of the data in ``cluster``, where no play has looked at them.
     """
@@ -126,7 +127,7 @@ class StartContext:
     size_before: int = 0
     is_manager: bool = False
     keeps_down: bool = False
-    operation: str = ""
+    operation: Operation = holds.NO_OPERATION
     hold_owner: str = ""
     hold_arguments: t.Mapping[str, str] = field(default_factory=dict)
     release_hold: bool = False
@@ -269,7 +270,7 @@ def _is_still_held_by_its_operation(case: StartContext) -> Problems:
 def _is_held_by_no_other(case: StartContext) -> Problems:
     for node in case.nodes:
         is_released = case.release_hold and node.hold and node.hold.may_be_released
-        if node.hold and not is_released and node.hold.operation != case.operation:
+        if node.hold and not is_released and not node.hold.belongs_to(case.operation):
             yield holds.explain(node.hold, node.place.name, case.machine)
         elif problem := holds.check_same_migration(node.hold, case.hold_arguments, node.place.name):
             yield problem
@@ -277,7 +278,7 @@ def _is_held_by_no_other(case: StartContext) -> Problems:
 
 def _can_run(case: StartContext) -> Problems:
     # A migration checks this in a dry run. Its real stop must also hold nodes that keep failing to start.
-    is_for_good = case.occasion is StartReason.HOLD and case.operation == holds.MIGRATE and not case.is_check
+    is_for_good = case.occasion is StartReason.HOLD and case.operation.traits.is_migration and not case.is_check
     if case.obstacles and not is_for_good:
         yield Problem("cannot-start", "; ".join(dict.fromkeys(case.obstacles)), "Nothing was changed")
 

@@ -52,7 +52,7 @@ class ClusterClient:
         self.data = {name: NodeData.parse(seen) for name, seen in options.data.items()}
         self.starting, self.corrupt, self.gone = options.starting, options.corrupt, options.gone
         self.alarm, self.as_node, self.shut_out = alarm, as_node, options.shut_out
-        self.owner, self.hold, self.release_hold = options.owner, options.hold, options.release_hold
+        self.owner, self.operation, self.release_hold = options.owner, options.operation, options.release_hold
         self.hold_arguments = _select_given(options.hold_arguments)
         self.hold_limit, self.hold_owner = options.hold_limit, options.hold_owner
         self.maintenance, self.is_rehearsal = options.maintenance, is_rehearsal

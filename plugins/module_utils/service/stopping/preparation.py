@@ -19,9 +19,8 @@ if t.TYPE_CHECKING:
     import ssl
 
     from ...cluster.gossip.view import ClusterView, ServerView
+    from ...common.playbooks.table import Operation
 
-# These operations replace the data or follow a disaster, so a backlog must not prevent their full stop.
-_RECOVERIES = ("restore", "clone", "promote", "migrate")
 _COST = "{} is the leader and is stopped without a switchover, so clients may be unable to write for up to 10 s: {}"
 _UNCOUNTED = "Restart any consumer that has not reconnected after the switchover. They could not be counted: {}"
 
@@ -128,9 +127,9 @@ class PlannedStop(t.NamedTuple):
         )
 
 
-def is_exempt(operation: str, *, removes: bool) -> bool:
+def is_exempt(operation: Operation, *, removes: bool) -> bool:
     """Tell whether a forced stop belongs to a removal or a recovery."""
-    return removes or operation in _RECOVERIES
+    return removes or operation.traits.is_recovery
 
 
 def prepare(

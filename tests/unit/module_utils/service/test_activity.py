@@ -11,6 +11,7 @@ from unittest import mock
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import Operation
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
 
@@ -76,4 +77,7 @@ def test_a_node_that_keeps_exiting_is_given_up() -> None:
 def test_a_migration_gives_up_sooner_on_a_node_that_only_computes(hold: str, cpu_s: int) -> None:
     running = mock.Mock(effective=None, node_commands=[], definition=mock.Mock(timeout_s=60))
     with mock.patch.object(activity, "measure", return_value=activity.Usage(cpu_s=1000)):
-        assert Control(running, cluster=mock.Mock(hold=hold)).measure_work() == cpu_s / activity.STEP_CPU_S
+        assert (
+            Control(running, cluster=mock.Mock(operation=Operation.of_playbook(hold))).measure_work()
+            == cpu_s / activity.STEP_CPU_S
+        )

@@ -10,6 +10,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import Operation
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import defined_task
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
@@ -18,7 +19,7 @@ from tests.doubles.gossip.clusters import ask
 
 def make_stop_request(*, check_mode: bool = False) -> MagicMock:
     """Return the request with which move_data stops a node that was down."""
-    cluster = MagicMock(hold="move_data", maintenance=False)
+    cluster = MagicMock(hold="move_data", operation=Operation.of_playbook("move_data"), maintenance=False)
     return MagicMock(state="stopped", check_mode=check_mode, timeout=0, cluster=cluster, replaces=None)
 
 
@@ -56,7 +57,12 @@ def test_no_other_task_waits_for_the_exit(
     monkeypatch: pytest.MonkeyPatch, state: str, hold: str, maintenance: bool, check_mode: bool
 ) -> None:
     request = make_stop_request(check_mode=check_mode)
-    request.configure_mock(state=state, timeout=60, config="", cluster=MagicMock(hold=hold, maintenance=maintenance))
+    request.configure_mock(
+        state=state,
+        timeout=60,
+        config="",
+        cluster=MagicMock(hold=hold, operation=Operation.of_playbook(hold), maintenance=maintenance),
+    )
     assert find_stopped_nodes(monkeypatch, request, STARTING, EXITED) == STARTING
 
 

@@ -85,3 +85,14 @@ def test_a_failed_service_keeps_no_other_from_its_call(monkeypatch: pytest.Monke
     assert result["results"] == [{"item": "first", "failed": True}, {"item": "second", "changed": True}]
     assert "secret" not in str(service_calls.make_calls(task, [{"name": "second"}]))
     assert not service_calls.make_calls(task, [{"name": "second"}], is_trial=True)["changed"]
+
+
+@pytest.mark.parametrize(
+    ("playbook", "name", "is_users"),
+    [("patch", "patch", False), ("replace", "scale", False), ("", "patch", True), ("stop", "restore", True)],
+)
+def test_services_hold_is_a_users_name_unless_the_running_playbook_holds_under_it(
+    playbook: str, name: str, is_users: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(service_calls.current_playbook, "name_begun", lambda: playbook)
+    assert service_calls.add_hold(Intent("stopped"), name) == Intent("stopped", hold=name, is_users_hold=is_users)

@@ -96,8 +96,9 @@ def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Cluster:
         ([2, 1], {}, False),
         ([2], {"override": "c"}, False),
         ([2, 3], {"override": "c"}, True),
-        ([1], {"override": "c", "hold": "patch"}, True),
-        ([1], {"override": "c", "hold": "restore"}, False),
+        ([1], {"override": "c", "hold": "patch", "is_playbooks_hold": True}, True),
+        ([1], {"override": "c", "hold": "restore", "is_playbooks_hold": True}, False),
+        ([1], {"override": "c", "hold": "restore"}, True),
         ([1], {"override": "c", "removes": True}, False),
     ],
 )

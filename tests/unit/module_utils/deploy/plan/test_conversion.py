@@ -309,8 +309,11 @@ REPLICA = running("es4", 3, votes=False, leaves=True)
 def test_a_node_is_described_by_its_own_service_hold_and_log() -> None:
     ours, other = {"is_ours": True, "starts_at_boot": True}, {"is_ours": False, "starts_at_boot": True}
     looks = {
-        "es1": {"nodes": [seen_node(3, runs=True, hold={"operation": "restore"})], "deployed": {"nodes": [ours]}},
-        "es2": {"nodes": [seen_node(3, hold={"operation": "scale"})], "deployed": {"nodes": [ours]}},
+        "es1": {
+            "nodes": [seen_node(3, runs=True, hold=holds.Hold("restore", "", "")._asdict())],
+            "deployed": {"nodes": [ours]},
+        },
+        "es2": {"nodes": [seen_node(3, hold=holds.Hold("scale", "", "")._asdict())], "deployed": {"nodes": [ours]}},
         "es3": {"nodes": [seen_node(None)], "deployed": {"nodes": [other]}},
     }
     nodes = conversion.describe_nodes(ONE, looks, {"es1": log(100), "es2": log(60)})

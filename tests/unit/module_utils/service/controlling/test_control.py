@@ -13,6 +13,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import Operation
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
@@ -180,7 +181,7 @@ def test_a_service_is_locked_except_in_check_mode(host: Host) -> None:
 def test_the_cluster_gets_the_certificate_of_a_node_that_has_one(host: Host) -> None:
     host.patch(control.readiness, "get_tls_identity", lambda effective: effective["identity"])
     for effective in (None, {"identity": None}, {"identity": "node.crt"}):
-        host.make({"effective": effective}, cluster=SimpleNamespace(hold="", introduce=host.done.append))
+        host.make({"effective": effective}, cluster=SimpleNamespace(operation=Operation(), introduce=host.done.append))
         host.make()
     assert host.done == ["node.crt"]
 
@@ -205,14 +206,14 @@ def test_orphans_and_a_pending_restart_are_stopped_too(host: Host) -> None:
     ],
 )
 def test_a_service_of_another_kind_or_provider_needs_the_override(host: Host, facts: Facts, said: str) -> None:
-    for cluster in (None, SimpleNamespace(hold="", override="")):
+    for cluster in (None, SimpleNamespace(operation=Operation(), override="")):
         with expect(said):
             host.make(facts, cluster=cluster).look("stopped")
-    assert host.make(cluster=SimpleNamespace(hold="", override="orders")).look("stopped").stops
+    assert host.make(cluster=SimpleNamespace(operation=Operation(), override="orders")).look("stopped").stops
 
 
 def test_a_node_whose_log_was_deleted_is_not_stopped_even_with_the_override(host: Host) -> None:
-    service = host.make({"lost": [MAIN]}, cluster=SimpleNamespace(hold="", override="orders"))
+    service = host.make({"lost": [MAIN]}, cluster=SimpleNamespace(operation=Operation(), override="orders"))
     service.look("installed")
     with expect("log-deleted"):
         service.look("stopped")
@@ -245,7 +246,7 @@ def test_without_endpoints_a_node_that_would_be_alone_is_asked_for_its_size(
     host: Host, state: str, planned: int, size: int | None
 ) -> None:
     host.patch(discovery, "discover", lambda *_node: discovery.DiscoveredCluster(None, [], None, None, (), 0, 3))
-    cluster = SimpleNamespace(hold="", override="orders", targets=[])
+    cluster = SimpleNamespace(operation=Operation(), override="orders", targets=[])
     options = SimpleNamespace(value={"ClusterSize": planned}.get)
     service = host.make({"effective": options, "nodes": lambda: STOP}, cluster=cluster)
     service.look(state)
@@ -277,7 +278,7 @@ def test_the_cluster_is_asked_for_the_time_of_a_stop_a_kill_and_a_start(host: Ho
     host.patch(control.permission, "permit", lambda *asked, **how: (*asked, how))
     host.patch(data, "is_scavenged", lambda *_node: True)
     host.patch(control.as_node, "prepare", lambda *asked, is_check: {"prepared": (*asked, is_check)})
-    cluster = SimpleNamespace(hold="")
+    cluster = SimpleNamespace(operation=Operation())
     asked = host.make(cluster=cluster).permit(host.result, STOP)
     assert asked == (cluster, STOP, {"hold_s": 18, "check_mode": False})
     assert "is being scavenged" in host.result.warnings[0]

@@ -13,6 +13,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import Operation
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
@@ -257,7 +258,7 @@ def test_the_way_back_of_a_manager_needs_the_program_of_its_nodes(log: list[str]
 def test_a_slow_node_gets_the_stall_time_before_a_rollback_and_one_that_keeps_exiting_none(
     upgrade: t.Callable[..., Outcome], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    clock, given = WaitedTime(monkeypatch), {"cluster": SimpleNamespace(hold="", stall_s=10)}
+    clock, given = WaitedTime(monkeypatch), {"cluster": SimpleNamespace(operation=Operation(), stall_s=10)}
     upgrade(given=given)
     for loops, seconds in (("it exits", 0), ("", 10)):
         with pytest.raises(ServiceError, match="runs again"):

@@ -184,7 +184,11 @@ def test_a_mistake_in_a_drop_in_prevents_only_what_leads_to_a_start(host: Host, 
     host.run(redefine=[])
     command = f"ExecStart=\nExecStart=/opt/24.10.14/eventstored --config {host.config} --stats-period-sek=7"
     add_drop_in(host, command if way == "argument" else "Environment=EVENTSTORE_STATS_PERIOD_SEK=7")
-    for arguments in ({}, {"state": "restarted"}, {"state": "stopped", "cluster": {"hold": "restore"}}):
+    for arguments in (
+        {},
+        {"state": "restarted"},
+        {"state": "stopped", "cluster": {"hold": "restore", "is_playbooks_hold": True}},
+    ):
         with pytest.raises(ConfigError, match=r"(?i)period.sek"):
             host.run(redefine=["environment"], **arguments)
         host.systemd.state["MainPID"] = "7"

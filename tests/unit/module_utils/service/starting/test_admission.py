@@ -237,9 +237,14 @@ def test_a_foreign_service_starts_no_unfit_data_even_with_start_empty(host: Host
 def test_a_migration_to_another_cluster_neither_starts_nor_takes_a_held_node(host: Host, occasion: StartReason) -> None:
     migration = holds.Migration("new", "orders", "orders26")
     holds.acquire(host.add().config, "migrate", "ann", arguments=migration.to_arguments())
-    host.decide(occasion, hold="migrate", hold_arguments=migration.to_arguments())
+    host.decide(occasion, hold="migrate", is_playbooks_hold=True, hold_arguments=migration.to_arguments())
     with pytest.raises(ServiceError, match="held by a migration to orders26 of the group new"):
-        host.decide(occasion, hold="migrate", hold_arguments=migration._replace(new="trial26").to_arguments())
+        host.decide(
+            occasion,
+            hold="migrate",
+            is_playbooks_hold=True,
+            hold_arguments=migration._replace(new="trial26").to_arguments(),
+        )
 
 
 def test_a_refused_stop_takes_back_only_the_holds_that_it_made(host: Host) -> None:
@@ -337,7 +342,7 @@ def test_no_node_is_judged_during_an_election(host: Host) -> None:
     [
         ({}, {}, ONE_DOWN, False),
         ({}, {"empty": True}, ONE_DOWN, True),
-        ({}, {"hold": "repair"}, ONE_DOWN, True),
+        ({}, {"hold": "repair", "is_playbooks_hold": True}, ONE_DOWN, True),
         ({}, {"empty": True, "check": True}, ONE_DOWN, False),
         ({}, {"empty": True, "alone": True}, ONE_DOWN, False),
         ({}, {"empty": True, "endpoints": [], "wait": 9}, ONE_DOWN, False),

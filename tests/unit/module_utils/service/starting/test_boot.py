@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import Operation
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
     data_directory,
     history_marker,
@@ -176,9 +177,12 @@ def test_a_crash_while_the_mark_changes_keeps_no_node_down(tmp_path: Path, confi
 def test_only_the_same_operation_continues_a_hold_and_only_of_a_dead_run() -> None:
     nodes = {"es1/database": {"hold": holds.Hold("patch", "ann@laptop:17:es1", "noon")._asdict()}}
     assert "-e release_hold=es1" in holds.find_holds(nodes)[0].hint
-    assert holds.find_holds(nodes, operation="restore")
-    assert not holds.find_holds(nodes, operation="patch")
-    assert "still runs" in holds.find_holds(nodes, operation="patch", is_running=lambda _owner: True)[0].text
+    assert holds.find_holds(nodes, operation=Operation.of_playbook("restore"))
+    assert not holds.find_holds(nodes, operation=Operation.of_playbook("patch"))
+    assert (
+        "still runs"
+        in holds.find_holds(nodes, operation=Operation.of_playbook("patch"), is_running=lambda _owner: True)[0].text
+    )
     assert not holds.find_holds(nodes, released=["es1"])
 
 

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import Operation
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import Hold, Unfinished
 
@@ -118,8 +119,8 @@ def test_a_restore_that_is_continued_keeps_its_note_and_another_one_does_not(tmp
 @pytest.mark.parametrize(
     ("operation", "given", "in_the_way"),
     [
-        ("restore", {"operation": "restore"}, []),
-        ("restore", {"operation": "patch"}, ["es1/database, es2/database"]),
+        ("restore", {"operation": Operation.of_playbook("restore")}, []),
+        ("restore", {"operation": Operation.of_playbook("patch")}, ["es1/database, es2/database"]),
         ("restore", {"released": ["es1"]}, ["es2/database"]),
         ("scale", {"released": ["es1", "es2"]}, ["es1/database, es2/database"]),
     ],
@@ -133,7 +134,9 @@ def test_only_the_same_operation_or_the_name_of_its_host_passes_a_hold(
 
 
 def test_a_run_that_still_runs_is_neither_continued_nor_offered_for_release() -> None:
-    (problem,) = holds.find_holds(see(PUT), operation="restore", is_running=lambda owner: owner == RESTORE.owner)
+    (problem,) = holds.find_holds(
+        see(PUT), operation=Operation.of_playbook("restore"), is_running=lambda owner: owner == RESTORE.owner
+    )
     assert (problem.hint, problem.remedies) == ("Wait for that run to finish", ())
 
 
@@ -160,3 +163,17 @@ def test_a_hold_without_options_gives_no_command_that_would_restore_another_back
     assert "It restores b." in holds.find_holds(see(Unfinished(old, "b@1"), FREE))[0].hint
     assert "If it had a --limit" in holds.explain(Hold("patch", "", "")).hint
     assert "cannot be abandoned" not in holds.explain(old).hint
+
+
+@pytest.mark.parametrize("name", ["migrate", "scale", "promote", "restore", "vm-move"])
+def test_a_users_hold_can_be_released_and_names_no_playbook_to_finish_it(name: str) -> None:
+    held = Unfinished(Hold(name, "ann@laptop:17:es1", "noon", is_playbook=False))
+    assert holds.find_holds(see(held), released=["es1"]) == []
+    assert list_commands(held) == ["start -e release_hold=es1"]
+    (problem,) = holds.find_holds(see(held), operation=Operation(name, is_playbook=True))
+    assert problem.text == f"it is held under the name {name} by ann@laptop:17:es1 since noon"
+
+
+def test_a_users_task_does_not_continue_the_hold_of_a_playbook_of_the_same_name() -> None:
+    held = Unfinished(RESTORE._replace(is_playbook=True))
+    assert holds.find_holds(see(held), operation=Operation("restore"))

@@ -477,7 +477,13 @@ def test_a_restart_with_a_smaller_size_must_not_allow_two_leaders(occasion: Star
 
 @pytest.mark.parametrize("is_check", [False, True])
 def test_a_migration_holds_a_node_that_cannot_start_and_its_dry_run_refuses_it(is_check: bool) -> None:
-    start = Start(SOUND, {"hold": "migrate"}, occasion=StartReason.HOLD, obstacles=["port"], is_check=is_check)
+    start = Start(
+        SOUND,
+        {"hold": "migrate", "is_playbooks_hold": True},
+        occasion=StartReason.HOLD,
+        obstacles=["port"],
+        is_check=is_check,
+    )
     assert bool(decide(start)) == is_check
 
 
