@@ -48,7 +48,7 @@ def choose(
     described = conversion.describe_nodes(plan, looks, logs)
     way = conversion.find_way(plan, gossip, described, lost=len(typed.lost))
     if way.steps or way.problem:
-        refusals = holds.find_holds(nodes, operation=conversion.PLAYBOOK, is_running=is_other_run_here)
+        refusals = holds.find_foreign_holds(nodes, conversion.PLAYBOOK, is_other_run_here)
         refusals = refusals or conversion.check_way(plan, gossip, way, lost=lost, confirmed=typed.stop_cluster)
     else:
         refusals = scaling.check_scaling(plan, gossip, nodes, lost=lost, confirmed=typed.stop_cluster, looks=looks)

@@ -77,7 +77,7 @@ def decide(task: Task, *, is_stopped: bool = False) -> StepResult:
     """
     plan, looks, request = task.plan, task.preflight_results, _read_request(task)
     _refuse([refusals.check_request(plan, request, looks)])
-    _refuse(holds.find_holds(identity.index_seen_nodes(looks), operation=nodes.PLAYBOOK, is_running=is_other_run_here))
+    _refuse(holds.find_foreign_holds(identity.index_seen_nodes(looks), nodes.PLAYBOOK, is_other_run_here))
     seen = _observe(task, looks, request, is_stopped=is_stopped)
     if not is_stopped or seen.refusal:
         _show(messages.format_logs(seen.sites))

@@ -8,6 +8,7 @@ import os
 import typing as t
 
 from ...module_utils.cluster.gossip.types import GossipFacts, find_gossip
+from ...module_utils.common.playbooks.table import Operation
 from ...module_utils.database import identity
 from ...module_utils.deploy.checks.all_machines import collect_preflight_results
 from ...module_utils.recovery.repository import settings
@@ -22,7 +23,6 @@ from ..common.inventory_variables import Reader
 from ..common.playbook_options import read_given
 from ..common.remote import notes
 from ..recovery import backup_choice, host_backups
-from ..recovery.restore_services import CLONE
 from ..recovery.restore_transfers import RestoreTransfers
 from . import report
 from .backup_copies import WindowsCopies
@@ -79,7 +79,8 @@ def read_request(task: Task) -> RestoreRequest:
     def read(variable: str) -> str:
         return str(inventory.read_if_defined(variable) or "")
 
-    clone_of = read("eventstore_clone_of") if task.variables["services_hold"] == CLONE else ""
+    is_clone = Operation.of_playbook(task.variables["services_hold"]).traits.is_clone
+    clone_of = read("eventstore_clone_of") if is_clone else ""
     copy = (notes.recall(clone_steps.COPY) or "") if clone_of else ""  # which is among this cluster's own backups
     return RestoreRequest(
         plan["cluster_name"],

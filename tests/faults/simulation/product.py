@@ -350,7 +350,7 @@ class _Run:
         for host, node in self.nodes.items():
             hostvars[host] = {"preflight_look": _look(node), "eventstore_backup_dir": node.backups, "ansible_facts": {}}
         seen = identity.index_seen_nodes({host: own["preflight_look"] for host, own in hostvars.items()})
-        _refuse(holds.find_holds(seen, operation=playbook))
+        _refuse(holds.find_foreign_holds(seen, playbook, lambda _owner: False))
         fetch = f"{product.machines.controller}/fetched"
         common: Values = {"preflight_plan": self.plan, "services_hold": playbook, "eventstore_backup_fetch": fetch}
         common |= {"ansible_check_mode": False, "ansible_play_batch": list(self.nodes), "ansible_forks": 1}

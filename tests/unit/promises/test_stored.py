@@ -423,6 +423,7 @@ OWN_TESTS = {
     "2.11.0/migration-hold": "test_stored_migration_hold.py",
     "2.12.0": "test_stored_2_12.py, test_stored_inventories.py, test_stored_hold_copy.py, test_stream_filter.py",
     "3.0.0": "the test file of each format",
+    "4.0.0": "the test file of each format",
 }
 FILES = sorted(
     path

@@ -243,7 +243,7 @@ def release(node: HeldNode) -> bool:
     """Remove the hold of promote, but not that of a repair that has begun meanwhile; return whether there was one."""
     holds.require_own(node.config, node.hold_owner)
     hold = holds.read_hold(node.config)
-    if not hold or hold.operation != holds.PROMOTE:
+    if not hold or not hold.traits.moves_votes:
         return False
     holds.release(node.config)
     return True

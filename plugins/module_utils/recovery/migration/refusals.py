@@ -75,8 +75,8 @@ def check_holds(now: Situation, wish: Wish) -> t.Iterator[Problem]:
         see = Remedy("To see how to finish it", Playbook("status", {"eventstore_inventory_group": cluster.group}))
         for node in cluster.nodes:
             held = node.migration
-            if node.hold not in ("", MIGRATE):
-                yield Problem(HELD, f"it is held by playbook {node.hold}", UNCHANGED, node.name, [see])
+            if node.hold and not held:
+                yield Problem(HELD, f"it is held for {node.hold}", UNCHANGED, node.name, [see])
             elif held and held.group != ours.group:
                 yield report_other_migration(node.name, held.group)
             elif held and held.is_other_than(ours):

@@ -10,7 +10,6 @@ from ...cluster.admin import projection_commands
 from ...common.errors import EventStoreError, Problem, ServiceError
 from ...deploy.upgrade.obstacles.log_checks import LogScan, scan_log
 from ...host.coordination import ModuleFailed
-from ...service.starting.holds import MIGRATE
 from . import comparison, refusals, situation, step_notes
 from .comparison import Catalog
 from .hosts import OLD, Answer, Hosts, Node, Request, Source
@@ -58,7 +57,7 @@ class SharedWork:
         self._progress.note_stop(self._host)
         has_changed = self._stop_services()
         for node in self._own:
-            was_held = node.hold == MIGRATE and not node.is_running
+            was_held = node.migration is not None and not node.is_running
             usage = (
                 self._now.usage[node.name] if was_held else self._call(self._hosts.locate(node).inspect, counts=True)
             )

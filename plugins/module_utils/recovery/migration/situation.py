@@ -45,12 +45,12 @@ class Cluster(t.NamedTuple):
 
     @property
     def held(self) -> list[Node]:
-        return [node for node in self.nodes if node.hold == MIGRATE]
+        return [node for node in self.nodes if node.migration]
 
     @property
     def free(self) -> list[Node]:
         """The nodes that run, or that a reboot would start."""
-        return [node for node in self.nodes if node.is_running or node.hold != MIGRATE]
+        return [node for node in self.nodes if node.is_running or not node.migration]
 
     @property
     def needed(self) -> int:

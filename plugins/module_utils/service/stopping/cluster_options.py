@@ -6,6 +6,8 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field, fields, replace
 
+from ...common.playbooks.table import Operation
+
 
 class Servers(t.TypedDict, total=False):
     """The keys of the option that a task can leave to the host to find."""
@@ -38,6 +40,7 @@ class ClusterOptions:
     owner: str = ""
     maintenance: bool = False
     hold: str = ""
+    is_playbooks_hold: bool = False
     hold_arguments: t.Mapping[str, t.Any] = field(default_factory=dict)
     hold_limit: str = ""
     hold_owner: str = ""
@@ -52,6 +55,10 @@ class ClusterOptions:
     def parse(cls, given: t.Mapping[str, t.Any]) -> ClusterOptions:
         """Read the option, in which a key without a value means its default."""
         return cls(**{each.name: given[each.name] for each in fields(cls) if given.get(each.name) is not None})
+
+    @property
+    def operation(self) -> Operation:
+        return Operation(self.hold, self.is_playbooks_hold)
 
     def complete(self, name: str, endpoints: t.Sequence[t.Any], cluster_size: int | None) -> ClusterOptions:
         """Add what was found on the host. What the task gives wins."""

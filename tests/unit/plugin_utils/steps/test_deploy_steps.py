@@ -17,7 +17,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.host_fil
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import Migration
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import findings, host_calls, modules
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import (
+    current_playbook,
+    findings,
+    host_calls,
+    modules,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import work
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import (
@@ -280,7 +285,8 @@ def test_the_fence_is_recorded_once_before_the_first_file_in_use(monkeypatch: py
         assert host.calls == []
 
 
-def test_the_repository_is_proved_before_the_files_in_use_change() -> None:
+def test_the_repository_is_proved_before_the_files_in_use_change(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(current_playbook, "name_begun", lambda: "scale")
     host = Host(backup_repository="/mnt/backups")
     assert host.list_calls("deploy.install") == "distribution repository config"
     assert host.list_calls("deploy.prepare_files", starts=True) == "repository firewall"

@@ -11,6 +11,7 @@ import pytest
 from ansible.errors import AnsibleActionFail, AnsibleError
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import Operation
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Result, TaskFailure
@@ -134,7 +135,7 @@ def test_a_held_node_stops_the_play_unless_it_is_released_or_its_work_is_continu
         with pytest.raises(TaskFailure, match=reason):
             cluster.check(release_hold=released)
     assert cluster.check(release_hold=["es1"]).has_passed_all
-    assert cluster.check(hold="patch").has_passed_all
+    assert cluster.check(operation=Operation.of_playbook("patch")).has_passed_all
 
 
 @pytest.mark.parametrize(
