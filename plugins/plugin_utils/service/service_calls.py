@@ -26,8 +26,9 @@ if t.TYPE_CHECKING:
     from ..common.action import Action, Arguments, Result
 
 State = t.Literal["started", "stopped", "restarted", "reloaded", "installed", "absent"]
-# Ansible prints the whole result of a failure. It has the error once, and of each service what the summary needs.
-_OF_SUMMARY = ("item", "changed", "failed", "restart_needed", "watched")
+# Ansible prints the whole result of a failure. It has the error once, and of each service only what the summary of the
+# play or a rescue block needs.
+_AFTER_FAILURE = ("item", "changed", "failed", "codes", "restart_needed", "watched")
 
 
 @dataclass(frozen=True)
@@ -170,7 +171,7 @@ def make_calls(action: Action, calls: t.Sequence[ServiceCall], *, is_trial: bool
         combined.update(changed=False, diff=[])
     failures = [result for result in results if result.get("failed") or result.get("unreachable")]
     if failures:
-        brief = [{key: result[key] for key in _OF_SUMMARY if key in result} for result in results]
+        brief = [{key: result[key] for key in _AFTER_FAILURE if key in result} for result in results]
         raise ModuleFailed({**_combine_failures(failures), **combined, "results": brief})
     return t.cast("ServicesResult", {**combined, "results": results})
 

@@ -82,7 +82,10 @@ def test_a_failed_service_keeps_no_other_from_its_call(monkeypatch: pytest.Monke
     result = raised.value.result
     assert (result["failed"], result["msg"], result["codes"]) == (True, "no quorum", ["no-majority"])
     assert (result["changed"], result["warnings"]) == (True, ["slow"])
-    assert result["results"] == [{"item": "first", "failed": True}, {"item": "second", "changed": True}]
+    assert result["results"] == [
+        {"item": "first", "failed": True, "codes": ["no-majority"]},
+        {"item": "second", "changed": True},
+    ]
     assert "secret" not in str(service_calls.make_calls(task, [{"name": "second"}]))
     assert not service_calls.make_calls(task, [{"name": "second"}], is_trial=True)["changed"]
 
