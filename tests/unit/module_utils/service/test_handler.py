@@ -715,6 +715,7 @@ def test_an_operation_does_not_stop_a_node_that_its_unit_would_not_let_start(
     host.change(drop_in, "[Service]\nEnvironment=EVENTSTORE_LOG=/var/tmp")
     given = {"kind": "database", "executable": host.command[0], "config": str(host.config), "version": host.version}
     given |= {"writable": [orders], "redefine": ["version"], "cluster": {"name": "es", "override": "es", "hold": hold}}
+    given["cluster"]["is_playbooks_hold"] = True
     for check in (True, False) if is_refused else ():
         with pytest.raises(EventStoreError, match=r"sets Log to /var/tmp.*add ReadWritePaths=/var/tmp"):
             host.run("stopped", check=check, **given)

@@ -254,7 +254,7 @@ def test_a_refused_stop_takes_back_only_the_holds_that_it_made(host: Host) -> No
     holds.acquire(held.config, "patch", "bob")
     admission = host.decide(StartReason.HOLD, hold="patch", owner="ann", hold_arguments={"a": "b"}, hold_limit="es3")
     made = admission.hold()
-    assert holds.read_hold(free.config)._replace(since="") == ("patch", "ann", "", {"a": "b"}, "es3", "5.0.11")
+    assert holds.read_hold(free.config)._replace(since="") == ("patch", "ann", "", {"a": "b"}, "es3", "5.0.11", False)
     admission.take_back(made)
     assert ([path.name for path in host.root.glob("*.hold")], host.done) == (["n2.yaml.hold"], ["save", "save"])
 

@@ -99,7 +99,7 @@ def test_a_hold_and_a_restore_end_separately(tmp_path: Path) -> None:
     config = str(tmp_path / "a.yaml")
     holds.acquire(config, "restore", "ann", arguments={"lost": "es3"}, limit="es1", version="5.0.11")
     holds.note_restore(config, "b@1")
-    assert holds.read_hold(config)[3:] == ({"lost": "es3"}, "es1", "5.0.11")
+    assert holds.read_hold(config)[3:] == ({"lost": "es3"}, "es1", "5.0.11", None)
     holds.release(config)
     assert holds.read(config)[:2] == (None, "b@1")
     holds.note_restore(config, "")

@@ -17,7 +17,7 @@ from tests.doubles.gossip import picture
 from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, node, ok, status
 
 KEYS = [Endpoint(f"10.0.0.{number}", 2113) for number in (1, 2, 3)]
-TEXTS = {name: f"the {name}" for name in ("break_lease", "owner", "hold", "hold_limit", "hold_owner")}
+TEXTS = {name: f"the {name}" for name in ("break_lease", "owner", "hold_limit", "hold_owner")}
 TEXTS |= {"override": "orders", "new": "orders"}
 
 
