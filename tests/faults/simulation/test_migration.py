@@ -21,6 +21,7 @@ from tests.faults.simulation import oracle, reader
 from tests.faults.simulation.machines import list_files
 from tests.faults.simulation.migrations import ABANDON, BACK, PREPARE, SWITCH, Migration, read_records
 from tests.faults.simulation.node import Node, write_in_place
+from tests.support.slices import mark_slice
 
 # A kill after these steps leaves the same as one before them.
 _READING = ("try_", "read_", "check_", "catch_up", "estimate", "approve", "elect")
@@ -116,7 +117,7 @@ def test_a_return_that_is_killed_after_any_task(tmp_path: Path, then: Wish) -> N
 
 @pytest.mark.parametrize("stride", [19, pytest.param(1, marks=pytest.mark.slow)])
 def test_a_switch_that_is_killed_at_any_change_of_a_file(tmp_path: Path, stride: int) -> None:
-    for changes in itertools.count(0, stride):
+    for changes in itertools.compress(itertools.count(0, stride), mark_slice(7)):
         with begin(tmp_path / str(changes), writes=8) as world:
             if changes % 2:  # the switch then has to cut the copy, and to continue its last chunk
                 world.play(PREPARE)

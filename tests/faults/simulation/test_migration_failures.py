@@ -44,6 +44,7 @@ from tests.faults.simulation.migrations import (
     read_records,
 )
 from tests.faults.simulation.test_migration import begin, lose, refuse
+from tests.support.slices import take_slice
 
 WISHES = {NEW: SWITCH, OLD: BACK}
 
@@ -154,7 +155,7 @@ def survive(world: Migration, target: str, step: str, host: str, fault: str, the
 def test_any_fault_of_any_host_before_any_step(tmp_path: Path, target: str, size: int, stride: int) -> None:
     steps = list_steps(tmp_path / "count", target)
     cases = list(itertools.product(steps, ["old1", "new1"], FAULTS, [OLD, NEW]))
-    for number, case in enumerate(cases[::stride]):
+    for number, case in take_slice(enumerate(cases[::stride]), 7):
         print(case)
         with begin(tmp_path / "case", seed=number, writes=2, size=size) as world:
             survive(world, target, *case)

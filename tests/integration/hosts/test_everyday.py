@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The whole table of tests/plays/everyday. The check ``everyday`` runs a sample of it in CI."""
+"""The table of tests/plays/everyday. The check ``everyday`` runs a fixed sample of it in CI."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ import pytest
 
 from tests.plays.everyday.jobs import JOBS
 from tests.plays.everyday.states import SAMPLE, list_pairs
+from tests.support.slices import take_slice
 
 ROOT = Path(__file__).resolve().parents[3]
 
@@ -22,7 +23,7 @@ def test_every_job_has_a_state_and_the_sample_is_a_part_of_the_table() -> None:
 
 @pytest.mark.slow
 def test_each_job_finishes_or_says_how_in_each_state() -> None:
-    command = [sys.executable, "-m", "tests.plays.everyday"]
+    command = [sys.executable, "-m", "tests.plays.everyday", *take_slice(list_pairs(), 11)]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
     if done.returncode == 77:
         pytest.skip(done.stderr.strip())

@@ -10,6 +10,7 @@ import pytest
 
 from tests.doubles.hosts.company import in_a_box
 from tests.integration.hosts.first_day import OFFERED, STORIES
+from tests.support.slices import take_slice
 
 pytestmark = [pytest.mark.slow, pytest.mark.skipif(not shutil.which("rclone"), reason="needs rclone")]
 
@@ -17,7 +18,7 @@ SYSTEMS = os.environ.get("LAB_HOSTS_SYSTEM", "debian-11 debian-12 debian-13").sp
 
 
 @pytest.mark.parametrize("story", STORIES)
-@pytest.mark.parametrize("system", SYSTEMS)
+@pytest.mark.parametrize("system", take_slice(SYSTEMS, 3))
 def test_site_succeeds_or_its_dry_run_gives_a_remedy(system: str, story: str) -> None:
     if story == "sudo-rs" and system not in ("debian-13", "ubuntu-26.04"):
         pytest.skip("this system has no sudo-rs that Ansible can call")

@@ -14,6 +14,7 @@ import time
 import pytest
 
 from tests.support.lab_site import Site, has_full_cluster, wait_for
+from tests.support.slices import take_slice
 from tests.support.watcher import Watcher
 
 # Each worker has machines of its own; what is refused need not wait until the cluster is ready after all.
@@ -65,6 +66,13 @@ LOSSES = {
     ),
     "goes on": "",
 }
+TYPED = (
+    ("--limit", "node2,node3"),
+    ("--tags", "all"),
+    ("--start-at-task", "stop"),
+    ("-e", "stop_cluster=another"),
+    ("-e", "stop_cluster="),
+)
 
 
 @pytest.fixture(scope="module", params=NETS)
@@ -98,26 +106,22 @@ def nodes(site: Site) -> list[str]:
     return [f"{site.net}.{last}:2113" for last in (11, 12, 13)]
 
 
-@pytest.mark.parametrize(
-    ("keywords", "loss"),
-    list(itertools.product(KEYWORDS.values(), LOSSES.values())),
-    ids=map(str, itertools.product(KEYWORDS, LOSSES)),
-)
+@pytest.mark.parametrize(("keywords", "loss"), take_slice(itertools.product(KEYWORDS, LOSSES), 7))
 def test_a_stop(whole: Site, keywords: str, loss: str) -> None:
-    play = write(whole, "stop", keywords, STOP + loss)
+    play = write(whole, "stop", KEYWORDS[keywords], STOP + LOSSES[loss])
     with Watcher(nodes(whole)) as watcher:
         whole.play(play, *AT_ONCE)
     assert watcher.worst == 1, watcher.worst_nodes
 
 
-@pytest.mark.parametrize("keywords", KEYWORDS.values(), ids=KEYWORDS)
+@pytest.mark.parametrize("keywords", take_slice(KEYWORDS, 7))
 def test_a_restart_by_handlers(whole: Site, keywords: str) -> None:
     changed = (
         "    - name: Change\n      ansible.builtin.command: {cmd: 'true'}\n"
         "      changed_when: true\n      notify: Restart\n"
     )
     changed += PLAN
-    play = write(whole, "handler", keywords, changed, HANDLER)
+    play = write(whole, "handler", KEYWORDS[keywords], changed, HANDLER)
     with Watcher(nodes(whole)) as watcher:
         done = whole.play(play, "-f", "50")
     assert done.returncode == 0, done.stdout + done.stderr
@@ -125,17 +129,7 @@ def test_a_restart_by_handlers(whole: Site, keywords: str) -> None:
     assert len(watcher.outages) == 3
 
 
-@pytest.mark.parametrize(
-    "arguments",
-    [
-        ("--limit", "node2,node3"),
-        ("--tags", "all"),
-        ("--start-at-task", "stop"),
-        ("-e", "stop_cluster=another"),
-        ("-e", "stop_cluster="),
-    ],
-    ids=" ".join,
-)
+@pytest.mark.parametrize("arguments", take_slice(TYPED, 5), ids=" ".join)
 def test_what_an_operator_types(whole: Site, arguments: tuple[str, ...]) -> None:
     play = write(whole, "stop", "ignore_errors: true", STOP)
     with Watcher(nodes(whole)) as watcher:
@@ -153,7 +147,7 @@ def test_a_stop_in_the_background_is_refused(whole: Site) -> None:
     assert "with async, the next host could stop its node" in whole.play(play).stdout
 
 
-@pytest.mark.parametrize("after_s", [0.0, 0.3, 1.0, 2.0])
+@pytest.mark.parametrize("after_s", take_slice([0.0, 0.3, 1.0, 2.0], 4))
 def test_the_controller_is_killed(whole: Site, after_s: float) -> None:
     with Watcher(nodes(whole)) as watcher:
         killed = whole.start("playbooks/rolling_restart.yml", "-e", "rolling_all=cluster1")

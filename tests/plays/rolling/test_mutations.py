@@ -16,6 +16,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.slices import take_slice
+
 ROOT = Path(__file__).parents[3]
 UTILS = "plugins/module_utils"
 GUARD, LEASE, PERMISSION = (
@@ -180,7 +182,7 @@ MUTATIONS = [
     (UPGRADE, "        if self._may_revive:\n            super()", "        if True:\n            super()"),
     (RECOVERY, 'max(plan["cluster_size"], gossip["cluster_size"])', 'plan["cluster_size"]'),
 ]
-
+CHOSEN = take_slice(MUTATIONS, 7)
 
 LIMIT_S = 600  # of some seconds of work: a busy computer must not look like a red test
 
@@ -206,16 +208,19 @@ def status(folder: Path, file: str) -> int:
     return done.returncode
 
 
-@pytest.mark.parametrize("file", TESTS)
+def test_each_mutation_still_finds_its_text() -> None:
+    assert [(file, text) for file, text, _other in MUTATIONS if text not in (ROOT / file).read_text()] == []
+
+
+@pytest.mark.parametrize("file", sorted({file for file, _text, _other in CHOSEN}))
 def test_the_tests_are_green_without_a_mutation(copy: Path, file: str) -> None:
     assert status(copy, file) == 0
 
 
-@pytest.mark.parametrize(("file", "text", "other"), MUTATIONS)
+@pytest.mark.parametrize(("file", "text", "other"), CHOSEN)
 def test_a_mutation_turns_a_test_red(copy: Path, file: str, text: str, other: str) -> None:
     path = copy / file
     whole = path.read_text()
-    assert whole.count(text) >= 1, f"{file} does not have {text!r} any more"
     path.write_text(whole.replace(text, other, 1))
     try:
         assert status(copy, file) == 1

@@ -15,6 +15,7 @@ from tests.doubles.windows import programs, shells
 from tests.doubles.windows.machine import Machine, NotUnderstood
 from tests.integration.windows.machines import PASSWORD, Windows
 from tests.plays.windows.apart import networks
+from tests.support.slices import take_slice
 from tests.unit.scripts.chocolatey_packages import compress, install_package
 
 pytestmark = pytest.mark.slow  # each check alone: tests/unit/scripts/test_windows_job.py
@@ -33,7 +34,7 @@ def run_simulated(machine: Machine, program: str, *arguments: str) -> subprocess
     return subprocess.CompletedProcess([program, *arguments], code % 256, stdout, stderr)
 
 
-@pytest.mark.parametrize("connection", job.CONNECTIONS)
+@pytest.mark.parametrize("connection", take_slice(job.CONNECTIONS, 2))
 def test_all_steps_pass(
     connection: str, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
