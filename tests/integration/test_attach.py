@@ -6,8 +6,6 @@ from __future__ import annotations
 import json
 import os
 import shutil
-import subprocess
-import sys
 import typing as t
 from pathlib import Path
 
@@ -19,8 +17,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks i
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import units
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from tests.doubles import host_python
 from tests.integration.lab import modern_nodes
 from tests.integration.lab.nodes import until
+from tests.support.ansible_runs import run_playbook
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="unmanaged nodes need root")
 IP, VERSION = "127.0.149.1", "26.1.0"
@@ -83,7 +83,7 @@ def test_an_inventory_must_describe_the_node_that_answers(
 def test_the_playbooks_change_nothing_of_the_node(db: Path, tmp_path: Path) -> None:
     given = {"managed": False, "version": VERSION, "int_ip": IP, "data_dir": db, "certificates": tmp_path / "1/certs"}
     given |= {name: tmp_path / name for name in ("root", "config_dir", "backup_repository")}
-    host = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}
+    host = {"ansible_connection": "local", "ansible_python_interpreter": host_python.install(tmp_path / "python")}
     variables = {
         f"eventstore_{name}": value
         for name, value in {**given, "admin_password": "changeit", "backup_passphrase": "a-long-passphrase"}.items()
@@ -94,8 +94,7 @@ def test_the_playbooks_change_nothing_of_the_node(db: Path, tmp_path: Path) -> N
     (tmp_path / "backup_repository").mkdir()
 
     def play(name: str, options: str = "{}", status: int = 0) -> str:
-        command = ["ansible-playbook", "-i", f"{tmp_path}/hosts.json", f"eventstore.cluster.{name}", "-e", options]
-        done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+        done = run_playbook("-i", tmp_path / "hosts.json", f"eventstore.cluster.{name}", "-e", options)
         assert done.returncode == status, done.stdout + done.stderr
         return done.stdout
 

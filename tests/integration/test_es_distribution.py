@@ -11,9 +11,7 @@ import hashlib
 import http.server
 import io
 import json
-import os
 import shutil
-import subprocess
 import sys
 import tarfile
 import threading
@@ -29,8 +27,7 @@ from ansible.plugins.shell import sh
 
 from ansible_collections.eventstore.cluster.plugins.action import es_distribution
 from tests.doubles.repositories import Apt, Dnf
-
-ROOT = Path(__file__).resolve().parents[2]
+from tests.support.ansible_runs import run_playbook
 
 
 class Done(t.NamedTuple):
@@ -99,23 +96,13 @@ def play_in_ansible(directory: Path, *arguments: str, **options: t.Any) -> Done:
     ]
     book = [{"name": "Test", "hosts": "localhost", "connection": "local", "gather_facts": False, "tasks": tasks}]
     (directory / "play.yml").write_text(json.dumps(book))
-    ran = subprocess.run(
-        [Path(sys.executable).parent / "ansible-playbook", "-i", "localhost,", "play.yml", "--diff", *arguments],
-        cwd=directory,
-        env={
-            **os.environ,
-            "ANSIBLE_CONFIG": str(ROOT / "ansible.cfg"),
-            "ANSIBLE_CALLBACK_RESULT_FORMAT": "json",  # YAML folds long words
-            "ANSIBLE_PYTHON_INTERPRETER": sys.executable,
-            "ANSIBLE_LOCAL_TEMP": str(directory / "local"),
-            "ANSIBLE_REMOTE_TEMP": str(directory / "remote"),
-        },
-        stdin=subprocess.DEVNULL,
-        capture_output=True,
-        text=True,
-        timeout=240,
-        check=False,
-    )
+    settings = {
+        "ANSIBLE_CALLBACK_RESULT_FORMAT": "json",  # YAML folds long words
+        "ANSIBLE_PYTHON_INTERPRETER": sys.executable,
+        "ANSIBLE_LOCAL_TEMP": directory / "local",
+        "ANSIBLE_REMOTE_TEMP": directory / "remote",
+    }
+    ran = run_playbook("-i", "localhost,", "play.yml", "--diff", *arguments, cwd=directory, environment=settings)
     assert ran.returncode == 0, ran.stdout + ran.stderr
     _shown, _marker, result = ran.stdout.partition("RESULT:")
     return Done(json.loads(base64.b64decode(result.partition('"')[0])))

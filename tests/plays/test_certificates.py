@@ -16,8 +16,10 @@ from pathlib import Path
 
 import pytest
 
+from tests.doubles import host_python
 from tests.doubles.certificates import Pair, authority, leaf, rsa_key
-from tests.support.lab_site import ROOT, changed
+from tests.support.ansible_runs import run_playbook
+from tests.support.lab_site import changed
 
 PLAY = """
 - hosts: eventstore
@@ -74,20 +76,11 @@ class Machines:
         self.put(f"{name}/node.key", pair.key_pem())
 
     def play(self, *arguments: str, **variables: t.Any) -> subprocess.CompletedProcess[str]:
-        extra = {"preflight_plan": self.plan, "ansible_python_interpreter": sys.executable, **variables}
+        python = host_python.install(self.folder / "python")
+        extra = {"preflight_plan": self.plan, "ansible_python_interpreter": python, **variables}
         (self.folder / "extra.json").write_text(json.dumps(extra))
         (self.folder / "hosts.json").write_text(json.dumps({"eventstore": {"hosts": {name: {} for name in HOSTS}}}))
-        command = [sys.executable, "-m", "ansible.cli.playbook", "-i", "hosts.json", "play.yml", "-e", "@extra.json"]
-        environment = {**os.environ, "ANSIBLE_CONFIG": str(ROOT / "ansible.cfg"), "ANSIBLE_NOCOLOR": "1"}
-        return subprocess.run(
-            [*command, *arguments],
-            cwd=self.folder,
-            env=environment,
-            capture_output=True,
-            text=True,
-            timeout=300,
-            check=False,
-        )
+        return run_playbook("-i", "hosts.json", "play.yml", "-e", "@extra.json", *arguments, cwd=self.folder)
 
     def served(self, name: str, path: str = "node.crt") -> str:
         """What openssl says of a machine's certificate."""

@@ -6,11 +6,11 @@ from __future__ import annotations
 import json
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
 
-ROOT = Path(__file__).parents[2]
+from tests.support.ansible_runs import run_playbook
+
 PLAY = """
 - hosts: localhost
   gather_facts: false
@@ -33,11 +33,8 @@ def plan_of(tmp_path):
         }
         (tmp_path / "play.yml").write_text(PLAY)
         (tmp_path / "hosts.json").write_text(json.dumps(inventory))
-        command = [sys.executable, "-m", "ansible.cli.playbook", "-i", tmp_path / "hosts.json", tmp_path / "play.yml"]
         extra = json.dumps({"plan_file": str(tmp_path / "plan"), "ansible_python_interpreter": sys.executable})
-        done = subprocess.run(
-            [*command, "-e", extra], cwd=ROOT, capture_output=True, text=True, timeout=240, check=False
-        )
+        done = run_playbook("-i", tmp_path / "hosts.json", tmp_path / "play.yml", "-e", extra)
         return done, json.loads((tmp_path / "plan").read_text()) if done.returncode == 0 else None
 
     return run
@@ -97,16 +94,9 @@ def test_inline_vaulted_values_are_texts(tmp_path, vaulted, version):
         f"    eventstore_database_options:\n      CertificatePassword: {vaulted(SECRET)}"
         "  hosts:\n" + "".join(f"    node{n}: {{eventstore_int_ip: 192.168.1.1{n}}}\n" for n in (1, 2, 3))
     )
-    command = [sys.executable, "-m", "ansible.cli.playbook", "-i", tmp_path / "hosts.yml", tmp_path / "play.yml"]
     extra = json.dumps({"plan_file": str(tmp_path / "plan"), "ansible_python_interpreter": sys.executable})
-    done = subprocess.run(
-        [*command, "-e", extra, "--vault-password-file", tmp_path / "password"],
-        cwd=ROOT,
-        capture_output=True,
-        text=True,
-        timeout=240,
-        check=False,
-    )
+    vault = ("--vault-password-file", tmp_path / "password")
+    done = run_playbook("-i", tmp_path / "hosts.yml", tmp_path / "play.yml", "-e", extra, *vault)
     assert done.returncode == 0, done.stdout + done.stderr
     made = json.loads((tmp_path / "plan").read_text())
     if version == "5.x":

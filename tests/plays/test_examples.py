@@ -7,7 +7,6 @@ import json
 import os
 import re
 import subprocess
-import sys
 import typing as t
 from pathlib import Path
 
@@ -16,6 +15,7 @@ import yaml
 
 from tests.doubles.gossip import picture
 from tests.doubles.gossip.server import Act, ScriptedCluster
+from tests.support.ansible_runs import run_playbook
 
 ROOT = Path(__file__).parents[2]
 NET = "127.0.57"
@@ -50,17 +50,8 @@ def run(tmp_path: Path, *arguments: str, machines: int = 3, **more: object) -> s
     }
     inventory = tmp_path / "hosts.json"
     inventory.write_text(json.dumps({"eventstore": {"hosts": hosts, "vars": variables}}))
-    environment = {**os.environ, "ANSIBLE_LOCAL_TEMP": str(tmp_path / "tmp"), "ANSIBLE_NOCOLOR": "1"}
-    command = [sys.executable, "-m", "ansible", "playbook", "-i", str(inventory), "--forks", "50"]
-    return subprocess.run(
-        [*command, *(arguments or ["examples/conditional.yml"])],
-        cwd=ROOT,
-        env=environment,
-        capture_output=True,
-        text=True,
-        timeout=240,
-        check=False,
-    )
+    given = arguments or ["examples/conditional.yml"]
+    return run_playbook("-i", inventory, "--forks", "50", *given, home=tmp_path / "home")
 
 
 def worked(done: subprocess.CompletedProcess[str]) -> list[str]:

@@ -4,9 +4,7 @@
 from __future__ import annotations
 
 import json
-import os
 import re
-import subprocess
 import typing as t
 from pathlib import Path
 
@@ -15,7 +13,7 @@ import pytest
 from tests.doubles import certificates
 from tests.doubles.admin import Nodes
 from tests.integration.lab.modern_nodes import ADMIN, ModernNodes, build, until
-from tests.support.lab_site import BIN, ROOT
+from tests.support.ansible_runs import run_playbook
 
 IPS = [f"127.0.119.{number}" for number in (1, 2, 3)]
 LEGACY = {"127.0.119.11": "Master", "127.0.119.12": "Slave", "127.0.119.13": "Slave"}
@@ -44,9 +42,7 @@ def play(folder: Path, *arguments: str, ips: t.Iterable[str] = IPS, fails: bool 
     task = {"endpoints": endpoints, "cluster_size": 3, **task}
     tasks = [{"name": "Make another node the leader", "eventstore.cluster.es_master": task}]
     (folder / "play.yml").write_text(json.dumps([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}]))
-    environment = {**os.environ, "ANSIBLE_LOCAL_TEMP": str(folder / "tmp"), "ANSIBLE_NOCOLOR": "1"}
-    command = [str(BIN / "ansible-playbook"), "-v", str(folder / "play.yml"), *arguments]
-    done = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, timeout=240, check=False)
+    done = run_playbook("-v", folder / "play.yml", *arguments, home=folder / "home")
     assert (done.returncode != 0) == fails, done.stdout + done.stderr
     return done.stdout + done.stderr
 

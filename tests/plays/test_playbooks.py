@@ -7,7 +7,6 @@ No server is started: nothing listens at the addresses of the inventory.
 from __future__ import annotations
 
 import json
-import os
 import pathlib
 import subprocess
 import typing as t
@@ -16,7 +15,7 @@ import pytest
 import yaml
 from ansible.parsing.vault import VaultLib, VaultSecret
 
-from tests.support.lab_site import BIN, PLUGINS, ROOT
+from tests.support.ansible_runs import WITHOUT_CONFIG, run_playbook
 
 
 def cluster(net: str, *names: str, **variables: object) -> dict[str, t.Any]:
@@ -40,22 +39,9 @@ def play(tmp_path: pathlib.Path) -> Play:
     def run(playbook: str, inventory: object, *arguments: str, **environment: str) -> subprocess.CompletedProcess[str]:
         (tmp_path / "hosts.yml").write_text(yaml.safe_dump(inventory) if inventory else "")
         name = playbook if playbook.endswith(".yml") else f"eventstore.cluster.{playbook}"
-        named = {name: value for name, value in os.environ.items() if not name.startswith("ANSIBLE_")}
-        variables = {
-            "ANSIBLE_NOCOLOR": "1",
-            "ANSIBLE_CALLBACK_PLUGINS": str(PLUGINS),
-            "ANSIBLE_COLLECTIONS_PATH": str(ROOT / "collections"),
-            "ANSIBLE_REMOTE_TEMP": str(tmp_path / "home/tmp"),
-            "PWD": str(tmp_path),
-        }
-        return subprocess.run(
-            [str(BIN / "ansible-playbook"), name, "-i", "hosts.yml", *arguments],
-            cwd=tmp_path,
-            env={**named, **variables, "ANSIBLE_HOME": str(tmp_path / "home"), **environment},
-            capture_output=True,
-            text=True,
-            timeout=240,
-            check=False,
+        settings = {**WITHOUT_CONFIG, **environment}
+        return run_playbook(
+            name, "-i", "hosts.yml", *arguments, cwd=tmp_path, home=tmp_path / "home", environment=settings
         )
 
     return run

@@ -4,13 +4,11 @@
 from __future__ import annotations
 
 import json
-import subprocess
-import sys
 from pathlib import Path
 
 from ansible import release
 
-ROOT = Path(__file__).parents[2]
+from tests.support.ansible_runs import run_playbook
 
 
 def test_a_host_that_has_not_failed_passes_on_the_failure_of_another(tmp_path: Path) -> None:
@@ -19,8 +17,7 @@ def test_a_host_that_has_not_failed_passes_on_the_failure_of_another(tmp_path: P
     tasks = [{"block": [turn, {"debug": {}}], "rescue": [rescue]}]
     play = tmp_path / "play.yml"
     play.write_text(json.dumps([{"hosts": "all", "gather_facts": False, "any_errors_fatal": True, "tasks": tasks}]))
-    command = [sys.executable, "-m", "ansible", "playbook", "-i", "one,two", "-c", "local", str(play)]
-    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False, stdin=subprocess.DEVNULL)
+    done = run_playbook("-i", "one,two", "-c", "local", play)
     said = " ".join((done.stdout + done.stderr).split())
     assert (done.returncode, "undefined" in said) == (2, False), said
     assert "The task 'Take a turn' has failed" in said

@@ -7,8 +7,6 @@ With real OpenSSH and a firewall: integration/hosts/test_ssh_alone.py.
 from __future__ import annotations
 
 import json
-import os
-import subprocess
 import sys
 import typing as t
 from pathlib import Path
@@ -20,8 +18,8 @@ from tests.doubles import certificates
 from tests.doubles.gossip import picture
 from tests.doubles.gossip.answers import info
 from tests.doubles.gossip.server import Act, ScriptedCluster
+from tests.support.ansible_runs import run_playbook
 
-ROOT = Path(__file__).parents[2]
 NET = "127.0.183"
 STATES = {f"{NET}.1": "Leader", f"{NET}.2": "Follower", f"{NET}.3": "Follower"}
 PASSWORD = "never-in-a-command"  # noqa: S105
@@ -55,16 +53,7 @@ class Operator:
         (self.folder / "hosts.yml").write_text(yaml.safe_dump({"eventstore": {"hosts": self.hosts, "vars": common}}))
         (self.folder / "play.yml").write_text(yaml.safe_dump([playbook]))
         path = f"playbooks/{playbook}.yml" if isinstance(playbook, str) else self.folder / "play.yml"
-        done = subprocess.run(
-            [sys.executable, "-m", "ansible", "playbook", "-i", self.folder / "hosts.yml", path],
-            cwd=ROOT,
-            env={**os.environ, "ANSIBLE_NOCOLOR": "1", "ANSIBLE_HOME": str(self.folder / "home")},
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            text=True,
-            timeout=240,
-            check=False,
-        )
+        done = run_playbook("-i", self.folder / "hosts.yml", path, home=self.folder / "home")
         return done.returncode, " ".join((done.stdout + done.stderr).split())
 
     def logins(self) -> str:

@@ -9,16 +9,14 @@ from __future__ import annotations
 
 import base64
 import json
-import os
 import re
-import subprocess
 import typing as t
 from pathlib import Path
 
 import pytest
 import yaml
 
-from tests.support.lab_site import ANSIBLE_COMPLAINS, BIN, ROOT
+from tests.support.ansible_runs import run_playbook
 
 COMMON = {
     "ansible_connection": "ssh",
@@ -49,18 +47,10 @@ class Project:
 
     def run(self, status: int, plays: list[t.Any], *arguments: str) -> str:
         self.write("own.yml", [{"gather_facts": False, **play} if "hosts" in play else play for play in plays])
-        settings = {"ANSIBLE_CONFIG": str(ROOT / "ansible.cfg"), "ANSIBLE_HOME": str(self.folder / "home")}
-        done = subprocess.run(
-            [BIN / "ansible-playbook", "own.yml", *arguments, "-i", "inventory/hosts.yml"],
-            cwd=self.folder,
-            env={**os.environ, **settings, "ANSIBLE_NOCOLOR": "1", "PWD": str(self.folder)},
-            capture_output=True,
-            text=True,
-            check=False,
-        )
+        given = ("own.yml", *arguments, "-i", "inventory/hosts.yml")
+        done = run_playbook(*given, cwd=self.folder, home=self.folder / "home")
         said = done.stdout + done.stderr
         assert done.returncode == status, said
-        assert not ANSIBLE_COMPLAINS.search(said), said
         return " ".join(said.split())
 
     def plan(self, plays: list[t.Any], *arguments: str) -> list[t.Any]:

@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from tests.doubles.gossip import picture
 from tests.doubles.gossip.server import Act, ScriptedCluster
+from tests.support.ansible_runs import run_playbook
 
 ROOT = Path(__file__).parents[3]
 WORDS = {"127.0.51.1": "Master", "127.0.51.2": "Slave", "127.0.51.3": "Slave", "127.0.51.1/manager": "Manager"}
@@ -72,9 +73,7 @@ def play(tmp_path: Path, task: dict[str, object], *arguments: str, inventory: st
         }
     ]
     (tmp_path / "play.yml").write_text(json.dumps(playbook))
-    environment = {**os.environ, "ANSIBLE_LOCAL_TEMP": str(tmp_path / "tmp"), "ANSIBLE_NOCOLOR": "1"}
-    command = [sys.executable, "-m", "ansible", "playbook", "-i", inventory, str(tmp_path / "play.yml"), *arguments]
-    return subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, timeout=240, check=False)
+    return run_playbook("-i", inventory, tmp_path / "play.yml", *arguments, home=tmp_path / "home")
 
 
 OTHER_WAYS = (("controller", ["--check"]), ("target", []), ("target", ["--check"]))

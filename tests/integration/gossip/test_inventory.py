@@ -4,9 +4,6 @@
 from __future__ import annotations
 
 import json
-import os
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -14,8 +11,8 @@ import yaml
 
 from tests.doubles.gossip import picture
 from tests.doubles.gossip.server import Act, ScriptedCluster
+from tests.support.ansible_runs import run_ansible
 
-ROOT = Path(__file__).parents[3]
 WORDS = {"127.0.60.1": "Master", "127.0.60.2": "Slave", "127.0.60.3": "Slave dead", "127.0.60.1/manager": "Manager"}
 
 
@@ -44,9 +41,7 @@ def inventory(tmp_path: Path, scripted_cluster: ScriptedCluster) -> Path:
 
 
 def run(tmp_path: Path, program: str, *arguments: str) -> str:
-    environment = {**os.environ, "ANSIBLE_LOCAL_TEMP": str(tmp_path / "tmp"), "ANSIBLE_NOCOLOR": "1"}
-    command = [sys.executable, "-m", "ansible", program, *arguments]
-    done = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, timeout=240, check=False)
+    done = run_ansible(f"ansible-{program}", *arguments, home=tmp_path / "home")
     assert done.returncode == 0, done.stdout + done.stderr
     assert "[WARNING]" not in done.stderr
     return done.stdout

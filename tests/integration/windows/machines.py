@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import json
-import os
 import pathlib
 import secrets
 import subprocess
@@ -16,9 +15,9 @@ import yaml
 from tests.doubles.windows import services
 from tests.doubles.windows.machine import Machine
 from tests.doubles.windows.server import WindowsServer
+from tests.support.ansible_runs import run_ansible
 
 ROOT = pathlib.Path(__file__).parents[3]
-BIN = pathlib.Path(sys.executable).parent
 STAND_INS = ROOT / "tests/doubles/windows"
 USER, PASSWORD = "deployer", secrets.token_urlsafe(12)
 PORT = 5985
@@ -127,22 +126,14 @@ class Ansible:
         folder.mkdir(exist_ok=True)
 
     def command(self, program: str, *arguments: str, timeout: float = 400) -> subprocess.CompletedProcess[str]:
-        environment = {
-            **os.environ,
-            "ANSIBLE_NOCOLOR": "1",
-            "ANSIBLE_CONFIG": str(ROOT / "ansible.cfg"),
-            "ANSIBLE_HOME": str(self.folder / "controller"),
-            "ANSIBLE_FORKS": "8",
-        }
-        return subprocess.run(
-            [*self._before, str(BIN / program), *arguments],
+        return run_ansible(
+            program,
+            *arguments,
             cwd=self.folder,
-            env=environment,
-            capture_output=True,
-            text=True,
+            home=self.folder / "controller",
+            environment={"ANSIBLE_FORKS": 8},
+            within=self._before,
             timeout=timeout,
-            check=False,
-            stdin=subprocess.DEVNULL,
         )
 
     def inventory(self, machines: t.Mapping[str, Windows], **variables: t.Any) -> str:

@@ -4,14 +4,11 @@
 from __future__ import annotations
 
 import json
-import os
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 
-from tests.unit.playbooks.yaml_tasks import ROOT
+from tests.support.ansible_runs import WITHOUT_CONFIG, run_playbook
 
 UNKNOWN = "- example.balancer.member: {state: enabled}"
 FILES = {
@@ -107,9 +104,7 @@ def output(tmp_path_factory: pytest.TempPathFactory) -> str:
     for name, text in files.items():
         (project / name).parent.mkdir(parents=True, exist_ok=True)
         (project / name).write_text(text)
-    command = [sys.executable, "-m", "ansible.cli.playbook", "-i", "hosts.json", "play.yml"]
-    environment = {**os.environ, "ANSIBLE_COLLECTIONS_PATH": str(ROOT / "collections"), "ANSIBLE_NOCOLOR": "1"}
-    done = subprocess.run(command, cwd=project, env=environment, input="", capture_output=True, text=True, check=False)
+    done = run_playbook("-i", "hosts.json", "play.yml", cwd=project, environment=WITHOUT_CONFIG)
     assert done.returncode == 0, done.stdout + done.stderr
     return " ".join((done.stdout + done.stderr).split())
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import json
 import os
-import subprocess
 import sys
 import typing as t
 
@@ -13,7 +12,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.inventory_variables import Reader
-from tests.unit.playbooks.yaml_tasks import ROOT
+from tests.support.ansible_runs import WITHOUT_CONFIG, run_playbook
 
 OMIT = "{{ missing | default(omit) }}"
 INVENTORY = {
@@ -89,9 +88,7 @@ def seen(tmp_path_factory: pytest.TempPathFactory) -> dict[str, t.Any]:
     (project / "lookup_plugins").mkdir()
     (project / "lookup_plugins/probe.py").write_text(PROBE)
     (project / "play.yml").write_text(json.dumps([play]))
-    command = [sys.executable, "-m", "ansible.cli.playbook", "-i", "hosts.json", "--limit", "es1", "play.yml"]
-    environment = {**os.environ, "ANSIBLE_COLLECTIONS_PATH": str(ROOT / "collections"), "ANSIBLE_NOCOLOR": "1"}
-    done = subprocess.run(command, cwd=project, env=environment, input="", capture_output=True, text=True, check=False)
+    done = run_playbook("-i", "hosts.json", "--limit", "es1", "play.yml", cwd=project, environment=WITHOUT_CONFIG)
     assert done.returncode == 0, done.stdout + done.stderr
     return dict(json.loads((project / "seen.json").read_text()))
 

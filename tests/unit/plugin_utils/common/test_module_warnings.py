@@ -3,12 +3,10 @@
 
 from __future__ import annotations
 
-import os
-import subprocess
 import sys
 from pathlib import Path
 
-from tests.support.lab_site import ROOT
+from tests.support.ansible_runs import WITHOUT_CONFIG, run_playbook
 
 MODULE = """#!/usr/bin/python
 from ansible.module_utils.basic import AnsibleModule
@@ -28,17 +26,8 @@ def test_a_warning_of_a_module_has_the_inventory_and_the_group(tmp_path: Path) -
         (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).write_text(content)
     (tmp_path / "hosts").write_text(f"es1 ansible_connection=local ansible_python_interpreter={sys.executable}")
-    settings = {"ANSIBLE_COLLECTIONS_PATH": f"{ROOT}/collections", "ANSIBLE_HOME": str(tmp_path)}
-    command = [sys.executable, "-m", "ansible", "playbook", "play.yml", "-i", "hosts"]
-    done = subprocess.run(
-        command,
-        cwd=tmp_path,
-        env=os.environ | settings,
-        stdin=subprocess.DEVNULL,
-        capture_output=True,
-        text=True,
-        check=True,
-    )
+    done = run_playbook("play.yml", "-i", "hosts", cwd=tmp_path, home=tmp_path, environment=WITHOUT_CONFIG)
+    assert done.returncode == 0, done.stdout + done.stderr
     said = " ".join(done.stderr.split())
     assert said.count("To check") == 1
     assert "`ansible-playbook eventstore.cluster.status -e eventstore_inventory_group=a -i hosts`" in said
