@@ -1,15 +1,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run every test that CI leaves out, in parts of under 55 minutes. A repeated run skips the jobs that have passed.
+"""Run every test that CI's checks leave out, in parts of under 55 minutes.
 
-A job is the slow tests of one file, one molecule scenario, or one file of tests/plays/rolling.
+A job is the slow tests of one file, one molecule scenario, or one file of tests/plays/rolling. Its pass is kept in
+tests/passed.json, and the job is skipped until the product or the files of the job change.
 SHARD=2 runs only the second part, and SHARD=2/12 the second of 12.
-PLAYBOOK=restore repeats the jobs that run that playbook, and those for which that is unknown.
 """
 
 from __future__ import annotations
 
 import argparse
 import collections
+import enum
 import json
 import os
 import re
@@ -25,14 +26,18 @@ from xml.etree import ElementTree
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT))
 
-from scripts.release import playbook_record  # noqa: E402 -- needs the path
-from scripts.test import APART, BIN, CI_SCENARIOS  # noqa: E402 -- needs the path
+from scripts.release.code_state import CodeState  # noqa: E402 -- needs the path
+from scripts.test import APART, BIN, CI_SCENARIOS, SKIPPED  # noqa: E402 -- needs the path
 
 DURATIONS = ROOT / "tests/durations.json"
+PASSES = ROOT / "tests/passed.json"
+LOGS = ROOT / ".cache/release-tests"
 AT_ONCE = 2  # one job computes while the other waits for nodes
 PART_S = 50 * 60  # which leaves five minutes for a slower day
 # What a job without a recorded duration counts as.
-UNRECORDED_TEST_S, UNRECORDED_JOB_S = 40, 900
+UNRECORDED_TEST_S, UNRECORDED_JOB_S = 120, 900
+SHOWN_LINES = 60  # of the output of a job that has failed
+GRACE_S = 60  # for a job that is stopped to remove its hosts
 
 # They search for faults at random or measure speed, take hours, and decide nothing about a release.
 EXPLORATION = (
@@ -43,8 +48,17 @@ EXPLORATION = (
 )
 # Neither CI nor the marker slow selects these.
 WHOLE_FILES = "tests/plays/rolling/"
-# Its tests are independent, and too long for one part.
-ONE_JOB_FOR_EACH_TEST = "tests/integration/hosts/test_drills.py"
+# Their tests share no deployment, and together they would never fit into the time that CI has left.
+ONE_JOB_FOR_EACH_TEST = (
+    "tests/integration/hosts/test_drills.py",
+    "tests/integration/hosts/test_existing_cluster.py",
+    "tests/integration/hosts/test_old_cluster.py",
+    "tests/integration/hosts/test_ssh_alone.py",
+    "tests/plays/test_convert.py",
+    "tests/plays/test_readme.py",
+    "tests/plays/test_upgrade_guide.py",
+    "tests/plays/windows/test_upgrades_on_windows.py",
+)
 # These build file systems or install packages, which needs the network. The hosts isolate themselves.
 NEEDS_NETWORK = (
     "tests/integration/hosts/",
@@ -52,7 +66,7 @@ NEEDS_NETWORK = (
     "tests/integration/test_old_python.py",
     "tests/plays/test_readme.py",
 )
-# Any other skip fails its job, because it means that this computer lacks a tool or a right.
+# With any other skip a job has not passed, because it means that this computer lacks a tool or a right.
 EXPECTED_SKIPS = (
     "and ARCHIVE is",  # the test is about another version of the server
     "needs MITOGEN=",  # tests/README.md says how to run it
@@ -62,28 +76,54 @@ POWER_CUTS = ("take-over",)  # the scenarios that run on disks which can lose un
 
 
 class Job(t.NamedTuple):
-    """``estimate_s`` counts until a duration is recorded. A job with ``is_pytest`` reports its skipped tests."""
+    """``seconds`` is the recorded duration, or an estimate. A job with ``is_pytest`` reports its skipped tests."""
 
     name: str
     command: tuple[str, ...]
-    estimate_s: float = UNRECORDED_JOB_S
+    seconds: float = UNRECORDED_JOB_S
     is_pytest: bool = False
 
 
-class Pass(t.TypedDict):
-    """When and how fast a job has passed."""
+class Outcome(enum.Enum):
+    PASSED = "passed"
+    FAILED = "failed"
+    SKIPPED = "skipped"  # wholly or in part
+    STOPPED = "stopped"
 
-    commit: str
+
+class Pass(t.TypedDict):
+    """The hashes of all that a job depended on when it passed, and of its own files alone."""
+
+    state: str
+    own_files: str
     seconds: int
 
 
-def collect(*arguments: str) -> list[str]:
-    """Return the names of the tests that pytest selects with these arguments."""
-    command = [sys.executable, "-m", "pytest", "--collect-only", "-q", *arguments]
-    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+def make_environment(state: CodeState) -> dict[str, str]:
+    """Return the environment of the jobs. Its SLICE chooses the cases of each sweep (tests/support/slices.py)."""
+    # The arguments of make test-slow would reach each make that a test runs.
+    dropped = ("ARGS", "MAKEFLAGS", "PYTHONDONTWRITEBYTECODE", "LAB_HOSTS_REQUIRED")
+    kept = {name: value for name, value in os.environ.items() if name not in dropped}
+    return {**kept, "PATH": f"{BIN}{os.pathsep}{os.environ['PATH']}", "SLICE": str(int(state.product[:6], 16))}
+
+
+def find_jobs(state: CodeState) -> list[Job]:
+    """Return all jobs, with their recorded durations."""
+    command = [sys.executable, "-m", "pytest", "--collect-only", "-q", "-m", "slow"]
+    done = subprocess.run(command, cwd=ROOT, env=make_environment(state), capture_output=True, text=True, check=False)
     if done.returncode:
         raise SystemExit(f"The tests cannot be collected:\n{done.stdout}{done.stderr}")
-    return [line for line in done.stdout.splitlines() if "::" in line]
+    jobs = list_jobs(line for line in done.stdout.splitlines() if "::" in line)
+    return apply_durations(jobs, json.loads(DURATIONS.read_text()))
+
+
+def apply_durations(jobs: t.Sequence[Job], recorded: t.Mapping[str, float]) -> list[Job]:
+    """Give jobs their recorded durations. A test without one gets an equal share of its file's."""
+    files = [job.name.partition("::")[0] for job in jobs]
+    shares = {file: recorded[file] / files.count(file) for file in files if file in recorded}
+    return [
+        job._replace(seconds=recorded.get(job.name, shares.get(file, job.seconds))) for job, file in zip(jobs, files)
+    ]
 
 
 def list_jobs(slow_tests: t.Iterable[str]) -> list[Job]:
@@ -92,7 +132,7 @@ def list_jobs(slow_tests: t.Iterable[str]) -> list[Job]:
     for test in slow_tests:
         file = test.partition("::")[0]
         if not file.startswith(EXPLORATION):
-            counts[test if file == ONE_JOB_FOR_EACH_TEST else file] += 1
+            counts[test if file in ONE_JOB_FOR_EACH_TEST else file] += 1
     pytest = (sys.executable, "-m", "pytest")
     jobs = []
     for name, count in counts.items():
@@ -143,49 +183,100 @@ def list_unexpected_skips(report: Path) -> list[str]:
     return found
 
 
-class Progress:
-    """The jobs that have passed for one version, with the output of each job, in a directory."""
+class Record:
+    """The last pass of each job, in a file that is committed. Each job has one line, so that git can merge it."""
 
-    def __init__(self, directory: Path) -> None:
-        self.directory, self._file, self._lock = directory, directory / "passed.json", threading.Lock()
-        directory.mkdir(parents=True, exist_ok=True)
-        self.passed: dict[str, Pass] = json.loads(self._file.read_text()) if self._file.exists() else {}
-        self.played = playbook_record.read_entries(directory / "playbooks.json")
+    def __init__(self, file: Path) -> None:
+        self._file = file
 
-    def save(self) -> None:
-        temporary = self._file.with_suffix(".new")
-        temporary.write_text(json.dumps(self.passed, indent=1))
+    @property
+    def passes(self) -> dict[str, Pass]:
+        return dict(json.loads(self._file.read_text()))
+
+    def has_passed(self, name: str, state: CodeState) -> bool:
+        last = self.passes.get(name)
+        return last is not None and last["state"] == state.hash_job(name)
+
+    def update(self, changes: t.Mapping[str, Pass | None]) -> None:
+        """Store passes, and forget those that are None."""
+        passes = {**self.passes, **changes}
+        lines = [f"\n {json.dumps(name)}: {json.dumps(passes[name])}" for name in sorted(passes) if passes[name]]
+        temporary = self._file.with_name(f".{self._file.name}.{os.getpid()}")
+        temporary.write_text("{" + ",".join(lines) + "\n}\n")
         temporary.replace(self._file)
-        playbook_record.write_entries(self.directory / "playbooks.json", self.played)
 
-    def run(self, job: Job, commit: str) -> bool:
-        """Run a job, print one line about it, and return whether it has passed."""
-        log = self.directory / (re.sub(r"[^\w.-]+", "_", job.name) + ".log")
-        report = log.with_suffix(".xml")
-        command = [*job.command, f"--junitxml={report}"] if job.is_pytest else job.command
-        environment = {**os.environ, "PATH": f"{BIN}{os.pathsep}{os.environ['PATH']}", "LAB_HOSTS_REQUIRED": "1"}
-        environment.pop("PYTHONDONTWRITEBYTECODE", None)
-        for name in ("ARGS", "MAKEFLAGS"):  # those of make test-slow would reach each make that a test runs
-            environment.pop(name, None)
-        played, digest = log.with_suffix(".played"), playbook_record.compute_digest(job.name)
-        played.write_text("")
-        environment["PLAYED_PLAYBOOKS"] = str(played)
-        began = time.monotonic()
+
+class Runner:
+    """Runs jobs on one state of the code, with their output in a directory, and keeps their passes in a record."""
+
+    def __init__(self, directory: Path, state: CodeState, record: Record | None = None) -> None:
+        self._directory, self._state, self._record = directory, state, record
+        self._lock, self._is_interrupted = threading.Lock(), False
+        self._processes: list[subprocess.Popen[bytes]] = []
+        directory.mkdir(parents=True, exist_ok=True)
+
+    def run_all(self, jobs: t.Iterator[Job], deadline: float | None = None) -> list[Outcome]:
+        """Run jobs side by side. The next one is taken only when it can start."""
+
+        def work() -> list[Outcome]:
+            outcomes = []
+            while True:
+                with self._lock:
+                    job = None if self._is_interrupted else next(jobs, None)
+                if not job:
+                    return outcomes
+                outcomes.append(self.run(job, deadline))
+
+        with ThreadPoolExecutor(AT_ONCE) as pool:
+            workers = [pool.submit(work) for _ in range(AT_ONCE)]
+            try:
+                return [outcome for worker in workers for outcome in worker.result()]
+            except KeyboardInterrupt:
+                self._is_interrupted = True
+                for process in self._processes:
+                    process.terminate()  # timeout has a process group of its own, which the terminal does not reach
+                raise
+
+    def run(self, job: Job, deadline: float | None = None) -> Outcome:
+        """Run a job, at most until ``deadline`` on the monotonic clock, and print its outcome."""
+        log = self._directory / (re.sub(r"[^\w.-]+", "_", job.name)[:200] + ".log")
+        report, began = log.with_suffix(".xml"), time.monotonic()
+        command = [*job.command, f"--junitxml={report}"] if job.is_pytest else [*job.command]
+        if deadline is not None:
+            command += ["--exitfirst"] if job.is_pytest else []  # or the stop could hide a test that has failed
+            command = ["timeout", f"--kill-after={GRACE_S}", str(max(deadline - began, 0.001)), *command]
+        environment = make_environment(self._state)
         with log.open("w") as output:
-            status = subprocess.call(
-                command, cwd=ROOT, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output
-            )
-        seconds = round(time.monotonic() - began)
-        faults = [f"exit code {status}; the output is in {log}"] if status else []
-        if job.is_pytest and not status:
-            faults += list_unexpected_skips(report)
+            streams = {"stdin": subprocess.DEVNULL, "stdout": output, "stderr": output}
+            process = subprocess.Popen(command, cwd=ROOT, env=environment, **streams)
+            self._processes.append(process)
+            status = process.wait()
+        ended = time.monotonic()
+        if not status:
+            notes = list_unexpected_skips(report) if job.is_pytest else []
+            outcome = Outcome.SKIPPED if notes else Outcome.PASSED
+        elif self._is_interrupted or (deadline is not None and ended >= deadline):
+            outcome, notes = Outcome.STOPPED, []
+        else:
+            outcome = Outcome.SKIPPED if status == SKIPPED else Outcome.FAILED
+            notes = log.read_text(errors="replace").splitlines()[-SHOWN_LINES:]  # CI keeps no file
+            notes.append(f"exit code {status} with SLICE={environment['SLICE']}; the whole output is in {log}")
         with self._lock:
-            print(f"{'FAILED' if faults else 'passed'} {seconds:5d} s  {job.name}", *faults, sep="\n    ", flush=True)
-            if not faults:
-                self.passed[job.name] = {"commit": commit, "seconds": seconds}
-                self.played[job.name] = {"digest": digest, "playbooks": sorted(set(played.read_text().split()))}
-                self.save()
-        return not faults
+            if self._record and outcome != Outcome.STOPPED:
+                notes += self._keep(self._record, job.name, outcome, round(ended - began))
+            print(f"{outcome.value:7} {ended - began:5.0f} s  {job.name}", *notes, sep="\n    ", flush=True)
+        return outcome
+
+    def _keep(self, record: Record, name: str, outcome: Outcome, seconds: int) -> list[str]:
+        """Store a pass, or let a failure revoke an earlier one. Return what the user should know."""
+        state = self._state.hash_job(name)
+        if outcome == Outcome.FAILED:
+            record.update({name: None})
+        elif outcome == Outcome.PASSED:
+            if CodeState(self._state.root).hash_job(name) != state:
+                return ["The pass is not kept, because the code has changed since the run began."]
+            record.update({name: {"state": state, "own_files": self._state.hash_own_files(name), "seconds": seconds}})
+        return []
 
 
 def parse_shard(text: str) -> tuple[int, int]:
@@ -201,95 +292,54 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("names", nargs="*", metavar="TEXT", help="run only the jobs whose names contain such a text")
     parser.add_argument("--list", action="store_true", help="show the parts and what has passed, and run nothing")
     parser.add_argument("--again", action="store_true", help="also repeat the chosen jobs that have passed")
-    parser.add_argument("--known", action="store_true", help="with PLAYBOOK, leave out the jobs that have no record")
-    parser.add_argument("--record", action="store_true", help="store the passed jobs' durations and playbooks")
-    options = parser.parse_args()
-    options.playbook = os.environ.get("PLAYBOOK", "")
-    if options.playbook:
-        playbook_record.check_name(options.playbook)
-        options.again = True  # a pass from before the playbook's change says nothing
-    elif options.known:
-        raise SystemExit("--known needs PLAYBOOK, as in: make test-slow PLAYBOOK=restore ARGS=--known")
-    return options
+    parser.add_argument("--record", action="store_true", help="copy the durations of the passes to durations.json")
+    return parser.parse_args()
 
 
-def choose_jobs(
-    names: t.Iterable[str], options: argparse.Namespace, played: t.Mapping[str, playbook_record.Entry]
-) -> set[str]:
-    """Return the jobs that the options select. Exit if there is none, because an empty run would pass."""
-    wanted = {name for name in names if not options.names or any(text in name for text in options.names)}
+def choose_jobs(names: t.Iterable[str], texts: t.Sequence[str]) -> set[str]:
+    """Return the jobs with one of the texts in their names. Exit if there is none, because an empty run would pass."""
+    wanted = {name for name in names if not texts or any(text in name for text in texts)}
     if not wanted:
-        raise SystemExit(f"No job has {' or '.join(options.names)} in its name. To list the jobs, pass only --list")
-    if not options.playbook:
-        return wanted
-    known, unknown = playbook_record.select_jobs(options.playbook, wanted, played)
-    print(f"Jobs that are known to run {options.playbook}: {len(known)}")
-    if unknown:
-        treatment = "are left out" if options.known else "are included; ARGS=--known leaves them out"
-        print(f"Jobs that have no current record, and may run it: {len(unknown)}, which {treatment}")
-    wanted = known if options.known else known | unknown
-    if not wanted:
-        raise SystemExit(f"No job is known to run {options.playbook}. make test-plays runs the playbook tests of CI")
+        raise SystemExit(f"No job has {' or '.join(texts)} in its name. To list the jobs, pass only --list")
     return wanted
 
 
-def run_part(title: str, jobs: t.Sequence[Job], progress: Progress) -> list[bool]:
-    commit = subprocess.check_output(["git", "describe", "--always", "--dirty"], cwd=ROOT, text=True).strip()  # noqa: S607
-    print(f"\n== {title}: {len(jobs)} jobs to run", flush=True)
-    began = time.monotonic()
-    with ThreadPoolExecutor(AT_ONCE) as pool:
-        results = list(pool.map(lambda job: progress.run(job, commit), jobs))
-    print(f"== {title} took {(time.monotonic() - began) / 60:.0f} minutes", flush=True)
-    return results
-
-
-def write_records(jobs: list[str], seconds: t.Mapping[str, int], played: t.Mapping[str, playbook_record.Entry]) -> None:
-    """Store the durations and the playbooks of the jobs that still exist."""
-    DURATIONS.write_text(json.dumps({name: seconds[name] for name in jobs if name in seconds}, indent=1) + "\n")
-    playbook_record.write_entries(playbook_record.RECORD, {name: played[name] for name in jobs if name in played})
+def write_durations(jobs: t.Mapping[str, Job], record: Record) -> None:
+    """Store the durations of the passes, and forget the jobs that no longer exist."""
+    record.update(dict.fromkeys(record.passes.keys() - jobs.keys()))
+    seconds = json.loads(DURATIONS.read_text()) | {name: last["seconds"] for name, last in record.passes.items()}
+    kept = {name if name in seconds else name.partition("::")[0] for name in jobs}
+    DURATIONS.write_text(json.dumps({name: seconds[name] for name in sorted(kept & seconds.keys())}, indent=1) + "\n")
 
 
 def main() -> int:
     options = parse_options()
     chosen_part, count = parse_shard(os.environ.get("SHARD", ""))
-    version = re.findall(r"^version: ([\d.]+)", (ROOT / "galaxy.yml").read_text(), re.MULTILINE)[0]
-    progress = Progress(ROOT / ".cache/release-tests" / version)
-    jobs = {job.name: job for job in list_jobs(collect("-m", "slow"))}
-    recorded = json.loads(DURATIONS.read_text())
-    played = playbook_record.read_entries(playbook_record.RECORD) | progress.played
+    state, record = CodeState(ROOT), Record(PASSES)
+    jobs = {job.name: job for job in find_jobs(state)}
     if options.record:
-        recorded |= {name: passed["seconds"] for name, passed in progress.passed.items()}
-        write_records(sorted(jobs), recorded, played)
+        write_durations(jobs, record)
         return 0
-    wanted = choose_jobs(jobs, options, played)
-    # A playbook's jobs get parts of their own, so that two always run at once.
-    divided = wanted if options.playbook and not chosen_part else jobs.keys()
-    seconds = {name: recorded.get(name, jobs[name].estimate_s) for name in divided}
+    wanted = choose_jobs(jobs, options.names)
+    passed = {name for name in jobs if record.has_passed(name, state)}
+    seconds = {name: job.seconds for name, job in jobs.items()}
     parts = divide(seconds, count)
     if chosen_part > len(parts):
         raise SystemExit(f"SHARD is {chosen_part}, but there are {len(parts)} parts")
-    results = []
+    due: list[Job] = []
     for number, part in enumerate(parts, 1):
-        if chosen_part not in (0, number):
-            continue
-        title, names = f"Part {number} of {len(parts)}", [name for name in part if name in wanted]
-        if options.list:
-            show_part(f"{title}, about {estimate(part, seconds) / 60:.0f} minutes", names, progress)
-            continue
-        if options.again:
-            progress.passed = {name: passed for name, passed in progress.passed.items() if name not in names}
-            progress.save()
-        results += run_part(title, [jobs[name] for name in names if name not in progress.passed], progress)
-    print(f"\n{len(jobs.keys() & progress.passed)} of all {len(jobs)} jobs have passed for {version}.")
-    print(f"{results.count(True)} passed, {results.count(False)} failed")
-    return int(not all(results))
-
-
-def show_part(title: str, names: t.Iterable[str], progress: Progress) -> None:
-    print(f"\n== {title}")
-    for name in names:
-        passed = progress.passed.get(name)
-        print(f"{name}: passed on {passed['commit']}" if passed else name)
+        names = [name for name in part if name in wanted and chosen_part in (0, number)]
+        if options.list and names:
+            print(f"\n== Part {number} of {len(parts)}, about {estimate(part, seconds) / 60:.0f} minutes")
+            print(*(f"{name}: passed" if name in passed else name for name in names), sep="\n")
+        elif not options.list:
+            due += [jobs[name] for name in names if options.again or name not in passed]
+    outcomes = Runner(LOGS, state, record).run_all(iter(sorted(due, key=lambda job: -job.seconds)))
+    now = CodeState(ROOT)
+    total = sum(record.has_passed(name, now) for name in jobs)
+    print(f"\n{total} of all {len(jobs)} jobs have passed on the code as it is now.")
+    print(", ".join(f"{outcomes.count(outcome)} {outcome.value}" for outcome in Outcome))
+    return int(any(outcome != Outcome.PASSED for outcome in outcomes))
 
 
 if __name__ == "__main__":

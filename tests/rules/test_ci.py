@@ -31,6 +31,8 @@ def clone(tmp_path: Path) -> Path:
         shutil.copy(ROOT / name, tmp_path / name)
     for name in ("dirname", "readlink"):
         (tmp_path / "bin" / name).symlink_to(str(shutil.which(name)))
+    # The clock has advanced by 47 minutes and 40 seconds when it is read again.
+    write_program(tmp_path / "bin/date", "[ -e began ] && echo 3860 || { : >began; echo 1000; }")
     write_program(tmp_path / "bin/id", "echo 0")
     write_program(tmp_path / "bin/apt-get", "exit 0")
     write_program(tmp_path / "bin/make", 'echo "make $* required=$LAB_HOSTS_REQUIRED"')
@@ -49,7 +51,15 @@ def run(clone: Path, *command: str) -> subprocess.CompletedProcess[str]:
 def test_root_on_debian_installs_and_then_requires_the_machines(clone: Path) -> None:
     write_program(clone / HOSTS / "box", "exit 0")
     done = run(clone, ".ci/run")
-    assert (done.returncode, done.stdout) == (0, "installed\nmake test test-all required=1\n")
+    made = ["make test test-all required=1", "make test-some ARGS=--minute 48 required=1"]
+    assert (done.returncode, done.stdout.splitlines()) == (0, ["installed", *made])
+
+
+@pytest.mark.parametrize("target", ["test", "test-some"])
+def test_a_failed_check_or_slow_test_fails(clone: Path, target: str) -> None:
+    write_program(clone / "bin/id", "echo 1000")
+    write_program(clone / "bin/make", f'[ "$1" != {target} ]')
+    assert run(clone, ".ci/run").returncode == 1
 
 
 def test_root_on_debian_fails_at_once_without_machines(clone: Path) -> None:
@@ -68,7 +78,7 @@ def test_a_failed_installation_fails(clone: Path, program: str) -> None:
 
 def test_another_user_installs_nothing_and_may_skip(clone: Path) -> None:
     write_program(clone / "bin/id", "echo 1000")
-    assert run(clone, ".ci/run").stdout == "make test test-all required=\n"
+    assert run(clone, ".ci/run").stdout.startswith("make test test-all required=\n")
     assert run(clone, f"{HOSTS}/box", "true").returncode == 77
 
 

@@ -3,16 +3,22 @@
 
 from __future__ import annotations
 
+import json
 import random
 import shlex
 import sys
+import time
 from pathlib import Path
 
 import pytest
 
 from scripts.release import release_tests
-from scripts.release.release_tests import EXPLORATION, PART_S, ROOT, WHOLE_FILES, Job, Progress
+from scripts.release.code_state import CodeState
+from scripts.release.release_tests import EXPLORATION, PART_S, ROOT, WHOLE_FILES, Job, Outcome, Record, Runner
 from scripts.test import CHECKS, CI_SCENARIOS, FILLER, QUICK, REST
+from tests.support.lab_site import wait_for
+from tests.support.processes import is_gone
+from tests.support.slices import take_slice
 
 
 def is_run_by(check: str, file: str) -> bool:
@@ -54,7 +60,7 @@ def test_every_scenario_runs_in_ci_or_before_a_release() -> None:
 
 
 def test_the_slow_tests_of_a_file_are_one_job() -> None:
-    drills = release_tests.ONE_JOB_FOR_EACH_TEST
+    drills = release_tests.ONE_JOB_FOR_EACH_TEST[0]
     tests = [
         "tests/a.py::test_1",
         "tests/a.py::test_2",
@@ -82,24 +88,116 @@ def test_a_wrong_shard_is_refused(text: str) -> None:
         release_tests.parse_shard(text)
 
 
+def test_a_test_without_a_duration_gets_a_share_of_its_file_or_keeps_its_estimate() -> None:
+    jobs = [Job(name, (), 7) for name in ("a.py::one", "a.py::two", "b.py")]
+    timed = release_tests.apply_durations(jobs, {"a.py": 100, "a.py::two": 30})
+    assert [job.seconds for job in timed] == [50, 30, 7]
+
+
+def test_the_files_that_are_divided_into_jobs_exist() -> None:
+    assert [file for file in release_tests.ONE_JOB_FOR_EACH_TEST if not (ROOT / file).exists()] == []
+
+
+@pytest.mark.parametrize("size", [1, 5, 7, 33])
+def test_the_slices_of_a_sweep_have_each_case_once(size: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delenv("SLICE", raising=False)
+    assert take_slice(range(size), 7) == list(range(size))
+    cases = []
+    for number in range(100, 100 + min(size, 7)):
+        monkeypatch.setenv("SLICE", str(number))
+        assert take_slice(range(size), 7)
+        cases += take_slice(range(size), 7)
+    assert sorted(cases) == list(range(size))
+
+
+@pytest.fixture
+def record(tmp_path: Path) -> Record:
+    """The empty record of a checkout in ``tmp_path``, whose product is galaxy.yml."""
+    (tmp_path / "galaxy.yml").write_text("version: 1.0.0")
+    (tmp_path / "tests").mkdir()
+    (tmp_path / "tests/passed.json").write_text("{}")
+    return Record(tmp_path / "tests/passed.json")
+
+
+def run_script(root: Path, record: Record, script: str, deadline: float | None = None) -> Outcome:
+    return Runner(root / "logs", CodeState(root), record).run(Job("one", ("sh", "-c", script)), deadline)
+
+
 @pytest.mark.parametrize(
-    ("body", "passes"),
+    ("body", "outcome"),
     [
-        ("assert True", True),
-        ("assert False", False),
-        ("pytest.skip('needs rclone')", False),
-        ("pytest.skip('needs 3.4.0, and ARCHIVE is 26.0.4')", True),
+        ("assert True", Outcome.PASSED),
+        ("assert False", Outcome.FAILED),
+        ("pytest.skip('needs rclone')", Outcome.SKIPPED),
+        ("pytest.skip('needs 3.4.0, and ARCHIVE is 26.0.4')", Outcome.PASSED),
     ],
 )
-def test_only_a_job_that_has_really_passed_is_remembered(tmp_path: Path, body: str, passes: bool) -> None:
+def test_only_a_job_that_has_really_passed_is_kept(tmp_path: Path, record: Record, body: str, outcome: Outcome) -> None:
     (tmp_path / "test_one.py").write_text(f"import pytest\ndef test_one(): {body}\n")
     command = (sys.executable, "-m", "pytest", "--disable-plugin-autoload", str(tmp_path))
-    assert Progress(tmp_path / "run").run(Job("one", command, is_pytest=True), "abc1234") is passes
-    assert ("one" in Progress(tmp_path / "run").passed) is passes
+    state = CodeState(tmp_path)
+    assert Runner(tmp_path / "logs", state, record).run(Job("one", command, is_pytest=True)) is outcome
+    assert record.has_passed("one", state) is (outcome is Outcome.PASSED)
 
 
-def test_the_arguments_of_make_do_not_reach_a_job(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("ARGS", "--known")
-    monkeypatch.setenv("MAKEFLAGS", " -- ARGS=--known")
-    job = Job("one", ("sh", "-c", 'test -z "$ARGS$MAKEFLAGS"'))
-    assert Progress(tmp_path).run(job, "abc1234")
+def test_a_pass_counts_only_for_its_state_of_the_code(tmp_path: Path, record: Record) -> None:
+    run_script(tmp_path, record, "true")
+    assert record.has_passed("one", CodeState(tmp_path))
+    (tmp_path / "galaxy.yml").write_text("version: 1.0.1")
+    assert not record.has_passed("one", CodeState(tmp_path))
+
+
+def test_a_pass_is_not_kept_if_the_code_changed_during_the_job(tmp_path: Path, record: Record) -> None:
+    run_script(tmp_path, record, f"echo >>{tmp_path}/galaxy.yml")
+    assert record.passes == {}
+
+
+@pytest.mark.parametrize(("status", "outcome", "is_kept"), [(1, Outcome.FAILED, False), (77, Outcome.SKIPPED, True)])
+def test_only_a_failure_revokes_a_pass(
+    tmp_path: Path, record: Record, status: int, outcome: Outcome, is_kept: bool
+) -> None:
+    run_script(tmp_path, record, "true")
+    assert run_script(tmp_path, record, f"exit {status}") is outcome
+    assert record.has_passed("one", CodeState(tmp_path)) is is_kept
+
+
+def test_a_job_is_stopped_at_the_deadline_with_all_that_it_has_started(tmp_path: Path, record: Record) -> None:
+    script = f"sleep 600 & echo $! >{tmp_path}/pid; wait"
+    assert run_script(tmp_path, record, script, time.monotonic() + 2) is Outcome.STOPPED
+    wait_for(lambda: is_gone(int((tmp_path / "pid").read_text())), 30)
+    assert record.passes == {}
+
+
+def test_a_job_gets_its_slice_but_not_the_arguments_of_make(
+    tmp_path: Path, record: Record, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("ARGS", "--again")
+    monkeypatch.setenv("MAKEFLAGS", " -- ARGS=--again")
+    assert run_script(tmp_path, record, 'test -z "$ARGS$MAKEFLAGS" && test "$SLICE" -ge 0') is Outcome.PASSED
+
+
+def test_make_test_slow_repeats_only_what_has_not_passed_and_fails_for_a_skip(
+    tmp_path: Path, record: Record, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    statuses = {"passes": 0, "skips": 77}
+    jobs = [Job(name, ("sh", "-c", f"echo {name} >>started; exit {status}")) for name, status in statuses.items()]
+    paths = {"ROOT": ".", "PASSES": "tests/passed.json", "LOGS": "logs", "DURATIONS": "tests/durations.json"}
+    for name, path in paths.items():
+        monkeypatch.setattr(release_tests, name, tmp_path / path)
+    monkeypatch.setattr(release_tests, "find_jobs", lambda _state: jobs)
+    monkeypatch.delenv("SHARD", raising=False)
+
+    def main(*arguments: str) -> tuple[int, list[str]]:
+        (tmp_path / "started").write_text("")
+        monkeypatch.setattr(sys, "argv", ["release_tests.py", *arguments])
+        return release_tests.main(), sorted((tmp_path / "started").read_text().split())
+
+    assert main("--list") == (0, [])
+    assert main() == (1, ["passes", "skips"])
+    assert main() == (1, ["skips"])
+    assert main("--again", "pass") == (0, ["passes"])
+    release_tests.DURATIONS.write_text('{"deleted": 5, "passes": 900, "skips": 7}')
+    main("--record")
+    assert json.loads(release_tests.DURATIONS.read_text()) == {"passes": record.passes["passes"]["seconds"], "skips": 7}
+    with pytest.raises(SystemExit, match="No job has"):
+        main("misspelt")
