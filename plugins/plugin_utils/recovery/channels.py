@@ -13,11 +13,8 @@ import copy
 import functools
 import itertools
 import json
-import os
 import re
-import select
 import shlex
-import subprocess
 import tempfile
 import typing as t
 from pathlib import Path
@@ -29,6 +26,7 @@ from ...module_utils.host import programs
 from ..common import ansible_internals
 from ..common.remote import relays
 from ..common.remote.limits import measure_patience
+from ..common.remote.ssh_process import SshProcess
 from . import transfer_agent
 from .transfer_agent import MARK, Message, Output
 
@@ -135,7 +133,7 @@ class Stream:
                 process.read(SILENCE_S)
                 yield from process.take_messages()
 
-    def _start_agent(self, *, is_large: bool) -> _SshProcess:
+    def _start_agent(self, *, is_large: bool) -> _Agent:
         """Log in and start the agent. A large transfer gets an uncompressed connection, if ssh can log in alone."""
         if self._plain_argv and is_large:
             try:
@@ -144,111 +142,81 @@ class Stream:
                 self._plain_argv = None
         return self._log_in(self._argv)
 
-    def _log_in(self, argv: t.Sequence[t.Any]) -> _SshProcess:
+    def _log_in(self, argv: t.Sequence[t.Any]) -> _Agent:
         """Run this ssh command, and return its process once the agent is ready. End the process on failure."""
         with contextlib.ExitStack() as on_failure:
-            process = on_failure.enter_context(contextlib.closing(_SshProcess(argv)))
+            process = on_failure.enter_context(contextlib.closing(_Agent(argv)))
             self._await_program(process)
             on_failure.pop_all()
         return process
 
-    def _await_program(self, process: _SshProcess) -> None:
+    def _await_program(self, process: _Agent) -> None:
         """Wait until the program runs, and give the password of become if it is asked for."""
         has_answered = False
-        while _READY not in process.unread_output:
+        while _READY not in process.output:
             process.read(self._login_s)
             if (
                 self._become
                 and self._become.expect_prompt()
-                and self._become.check_password_prompt(bytes(process.unread_output))
+                and self._become.check_password_prompt(bytes(process.output))
             ):
                 if has_answered:
                     raise ServiceError(f"the password of {self._become.name} is wrong")
-                process.unread_output.clear()
+                process.output.clear()
                 process.write(f"{self._become.get_option('become_pass')}\n".encode())
                 has_answered = True
 
 
-class _SshProcess:
-    """An ssh, with time limits. ``unread_output``: what it has written, and nobody has taken yet."""
+class _Agent(SshProcess):
+    """The ssh that runs the agent."""
 
     def __init__(self, argv: t.Sequence[t.Any]) -> None:
-        self._errors = tempfile.TemporaryFile()  # noqa: SIM115 (until close)
-        pipe = subprocess.PIPE
-        # In a session of its own it has no terminal on which to ask a question.
-        self._process = subprocess.Popen(
-            argv, stdin=pipe, stdout=pipe, stderr=self._errors, bufsize=0, start_new_session=True
-        )
-        self._stdin, self._stdout = t.cast(
-            "tuple[t.IO[bytes], t.IO[bytes]]", (self._process.stdin, self._process.stdout)
-        )
-        for file in (self._stdin, self._stdout):
+        super().__init__(argv)
+        for file in (self.stdin, self.stdout):
             transfer_agent.widen_pipe(file.fileno())
-        os.set_blocking(self._stdin.fileno(), False)
-        self.unread_output = bytearray()
         self.has_ended = False
         self._data_bytes = 0  # that are announced, and have not come yet
 
     def write(self, block: bytes) -> bool:
         """Send a block, and read meanwhile; return False if the program takes no more."""
         unsent = memoryview(block)
-        while unsent:
-            readable, writable, _none = select.select([self._stdout], [self._stdin], [], SILENCE_S)
-            if not (readable or writable):
-                raise Interrupted(f"no answer within {SILENCE_S:.0f} s")
-            if readable and not self._receive():
-                return False
-            if not writable:
-                continue
-            try:
-                unsent = unsent[os.write(self._stdin.fileno(), unsent) :]
-            except BrokenPipeError:
-                return False
-        return True
+        try:
+            while unsent:
+                unsent = self.poll(SILENCE_S, unsent)
+        except TimeoutError:
+            raise Interrupted(f"no answer within {SILENCE_S:.0f} s") from None
+        except EOFError:
+            return False
+        return self.takes_input
 
     def read(self, seconds: float) -> None:
         """Wait for more output. Raise Interrupted if none comes within ``seconds``, or if ssh has ended."""
-        if not select.select([self._stdout], [], [], seconds)[0]:
-            raise Interrupted(f"no answer within {seconds:.0f} s")
-        if not self._receive():
-            with contextlib.suppress(subprocess.TimeoutExpired):  # it only gets time to write its reason
-                self._process.wait(1)
-            self._errors.seek(0)
-            said = b"" if self._data_bytes else bytes(self.unread_output)
-            raise Interrupted(relays.find_last_reason(self._errors.read() + said))
-
-    def _receive(self) -> bool:
-        """Add one block from ssh to the unread output; return False at the end of its output."""
-        part = os.read(self._stdout.fileno(), transfer_agent.BLOCK_BYTES)
-        self.unread_output += part
-        return bool(part)
+        try:
+            self.poll(seconds)
+        except TimeoutError:
+            raise Interrupted(f"no answer within {seconds:.0f} s") from None
+        except EOFError:
+            said = b"" if self._data_bytes else bytes(self.output)
+            raise Interrupted(relays.find_last_reason(self.read_errors() + said)) from None
 
     def take_messages(self) -> Output:
         """Yield the agent's messages and bytes that have come. Other lines stay, as they may say why ssh has ended."""
-        while self.unread_output and not self.has_ended:
+        while self.output and not self.has_ended:
             if self._data_bytes:
-                data = bytes(memoryview(self.unread_output)[: self._data_bytes])
-                del self.unread_output[: len(data)]
+                data = bytes(memoryview(self.output)[: self._data_bytes])
+                del self.output[: len(data)]
                 self._data_bytes -= len(data)
                 yield data
                 continue
-            start = self.unread_output.find(MARK)
-            end = self.unread_output.find(b"\n", start)
+            start = self.output.find(MARK)
+            end = self.output.find(b"\n", start)
             if min(start, end) < 0:
                 return
-            message = json.loads(self.unread_output[start + len(MARK) : end])
-            del self.unread_output[: end + 1]
+            message = json.loads(self.output[start + len(MARK) : end])
+            del self.output[: end + 1]
             self._data_bytes, self.has_ended = message.get("length", 0), "end" in message
             if not (self._data_bytes or self.has_ended):
                 yield message
-
-    def close(self) -> None:
-        """Terminate ssh, and close its pipes."""
-        self._process.terminate()
-        for file in (self._stdin, self._stdout, self._errors):
-            file.close()
-        with contextlib.suppress(subprocess.TimeoutExpired):  # a hanging ssh must not hold up the playbook
-            self._process.wait(1)
 
 
 def open_stream(connection: t.Any, become: t.Any, python: str) -> Stream:

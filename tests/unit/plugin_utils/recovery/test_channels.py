@@ -13,6 +13,7 @@ from unittest import mock
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import ssh_process
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import channels
 
 READY, END = b"es-transfer is ready\n", b'es-transfer>{"end": true}\n'
@@ -85,9 +86,9 @@ class Ssh:
 @pytest.fixture
 def ssh(monkeypatch: pytest.MonkeyPatch) -> t.Iterator[Ssh]:
     made = Ssh()
-    monkeypatch.setattr(channels.subprocess, "Popen", made.start)
-    monkeypatch.setattr(channels, "select", made)
-    monkeypatch.setattr(channels, "os", made)
+    monkeypatch.setattr(ssh_process.subprocess, "Popen", made.start)
+    monkeypatch.setattr(ssh_process, "select", made)
+    monkeypatch.setattr(ssh_process, "os", made)
     monkeypatch.setattr(channels.transfer_agent, "widen_pipe", lambda _descriptor: None)
     monkeypatch.setattr(channels.programs, "said", lambda *_words: "")
     monkeypatch.setattr(channels.ansible_internals, "build_ssh", lambda _connection, *flags: ["ssh", *flags])
