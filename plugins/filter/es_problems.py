@@ -10,10 +10,11 @@ from ..module_utils.common.errors import ProblemFacts, format_problem_lines
 DOCUMENTATION = r"""
 name: es_problems
 version_added: 1.0.0
-short_description: Internal - Format problems as text
+short_description: Format problems as text
 description:
-  - Formats the C(problems) of a plan, or of
-    M(eventstore.cluster.es_gossip_facts), one line for each, with where it is and what to do.
+  - Formats the C(problems) of the filter P(eventstore.cluster.es_plan#filter) or of
+    M(eventstore.cluster.es_gossip_facts). Each problem gets one line, which says where it is and what to do.
+  - The text is for people, and its wording can change. In a condition, use the C(code) of a problem.
 options:
   _input:
     description: The problems, each with C(code), C(text), C(hint) and, unless the text names the place, C(where).
@@ -22,7 +23,12 @@ options:
     required: true
 """
 
-EXAMPLES = "# Internal: only the playbooks and roles of this collection use this plugin.\n"
+EXAMPLES = r"""
+- name: Stop if the cluster has problems
+  ansible.builtin.fail:
+    msg: "{{ es_gossip.problems | eventstore.cluster.es_problems }}"
+  when: es_gossip.problems | length > 0
+"""
 
 RETURN = r"""
 _value:
