@@ -19,6 +19,7 @@
   tasks:
     - name: Check that take_over_back is not empty
       eventstore.cluster.es_step: {run: take_over.check_direction}
+      register: __take_over_direction
       run_once: true
 
     - name: Read the options of the running servers
@@ -29,7 +30,7 @@
         name: eventstore.cluster.preflight
         tasks_from: look.yml
       vars:
-        preflight_sets_up: "{{ ['repository', 'timers'] if take_over_back is undefined else [] }}"
+        preflight_sets_up: "{{ __take_over_direction.sets_up }}"
 
     - name: Query every node
       eventstore.cluster.es_gossip_facts:
@@ -50,17 +51,15 @@
       ansible.builtin.import_role:
         name: eventstore.cluster.distribution
         tasks_from: install.yml
-      vars: &prepare
+      vars:
         distribution_copy_of: "{{ take_over_plan.turns[inventory_hostname].copy_of }}"
-      when: &prepared
-        - take_over_back is undefined
-        - inventory_hostname in take_over_plan.order
+      when: inventory_hostname in take_over_plan.prepared
 
     - name: Write the configuration of this host
       ansible.builtin.import_role:
         name: eventstore.cluster.services
         tasks_from: files.yml
-      when: *prepared
+      when: inventory_hostname in take_over_plan.prepared
 
     - name: Order the hosts, the leader's last
       ansible.builtin.add_host:
@@ -81,7 +80,7 @@
         tasks_from: take_turn.yml
       vars:
         services_work: service.yml
-        services_state: "{{ 'stopped' if take_over_back is defined else 'started' }}"
+        services_state: "{{ take_over_plan.state }}"
         services_replaces: "{{ take_over_plan.turns[inventory_hostname].replaces }}"
         services_only: "{{ services_replaces | list }}"
 
@@ -91,18 +90,10 @@
   strategy: ansible.builtin.linear
   tasks:
     - name: Protect the services from automatic updates
-      eventstore.cluster.es_step:
-        run: patch.protect
-        services: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='service') }}"
-      when:
-        - take_over_back is undefined
-        - preflight_plan.hosts[inventory_hostname].platform == 'linux'
+      eventstore.cluster.es_step: {run: take_over.protect}
 
     - name: Set up the exporter and the timers
-      eventstore.cluster.es_step: {run: deploy_services.set_up}
-      when:
-        - take_over_back is undefined
-        - not ansible_check_mode # the package still runs the node
+      eventstore.cluster.es_step: {run: take_over.set_up_jobs}
 
     - name: Wait until the cluster is stable
       ansible.builtin.import_role:
@@ -111,4 +102,4 @@
       vars:
         quorum_until: ready
         quorum_settle: 5
-        quorum_done: "{{ 'given back to the package' if take_over_back is defined else 'taken over' }}"
+        quorum_done: "{{ take_over_plan.done }}"

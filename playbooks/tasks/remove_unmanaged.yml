@@ -14,7 +14,6 @@
     name: eventstore.cluster.services
     tasks_from: remove_jobs.yml
   vars:
-    __services_has_timers: true
     __services_names: []
 
 - name: Remove the description of the node

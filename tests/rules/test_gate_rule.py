@@ -57,7 +57,6 @@ ALLOWED = {
     "plugins/plugin_utils/windows/mirror.py": (8, "the mirror on the controller"),
     "plugins/plugin_utils/steps/convert.py": (1, "its own copy of a backup on the controller"),
     "roles/services/tasks/data.yml": (1, "the notes next to a configuration"),
-    "roles/services/tasks/exporter_absent.yml": (1, "configuration files"),
     "roles/services/tasks/remove.yml": (2, "configuration files, and the built-in manager"),
     "roles/services/tasks/remove_jobs.yml": (1, "the exceptions of needrestart"),
     "roles/services/tasks/remove_secrets.yml": (1, "keys and copies of configuration files"),

@@ -15,7 +15,7 @@ from ...module_utils.recovery.jobs.settings import locate_program
 from ..common.action import TaskFailure
 from ..common.playbook_options import read_given
 from ..deploy import unmanaged
-from . import report
+from . import report, timers
 
 if t.TYPE_CHECKING:
     from ..common.step import StepResult, Task
@@ -31,14 +31,14 @@ def check_name(task: Task) -> None:
     _is_confirmed(task)
 
 
-def list_files(task: Task, *, kept: list[str], has_jobs: bool) -> StepResult:
+def list_files(task: Task, *, kept: list[str]) -> StepResult:
     """List the ``configs`` that go with the services, and the ``program`` of the built-in manager, if any."""
     host, look = task.host_plan, get_host_state(task.variables)
     nodes = [node["config"] for node in host["nodes"] if node["config"] not in kept]
     managers = [host["manager"]["config"]] if host["manager"] and host["manager"]["config"] not in kept else []
     markers = filter(None, (look.get("first_passwords_marker"), look.get("hook_marker")))
     configs = [*managers, *nodes, *look.get("staged_files", ()), *(f"{node}.variables" for node in nodes), *markers]
-    has_program = host["platform"] == "linux" and (host["manager"] or host["exporter"] or has_jobs)
+    has_program = host["platform"] == "linux" and (host["manager"] or host["exporter"] or timers.may_exist(task))
     return {"configs": configs, "program": locate_program(host) if has_program else ""}
 
 

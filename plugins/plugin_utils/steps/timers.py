@@ -6,6 +6,7 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils.common.quantities import is_off
+from ...module_utils.config.state_types import get_host_state
 from ...module_utils.recovery.jobs import units
 from ...module_utils.recovery.jobs.settings import SCHEDULES
 from ..common.inventory_variables import Reader
@@ -15,8 +16,13 @@ if t.TYPE_CHECKING:
     from ..common.step import StepResult, Task
 
 
-def set_up(task: Task) -> StepResult:
-    """Give the host the timers of the inventory."""
+_SKIPPED: StepResult = {"skipped": True}
+
+
+def set_up(task: Task, *, only_if_used: bool = False) -> StepResult:
+    """Give the host the timers of the inventory. ``only_if_used``: skip a host without schedules and timers."""
+    if only_if_used and not _are_used(task):
+        return _SKIPPED
     return job_timers.describe(job_timers.set_up(task, check=task.is_dry_run))
 
 
@@ -27,4 +33,23 @@ def update_continuous_backup(task: Task) -> StepResult | None:
 
 def remove(task: Task) -> StepResult:
     """Stop and remove all jobs of the host, and their settings."""
-    return job_timers.describe(job_timers.remove(task))
+    return job_timers.describe(job_timers.remove(task)) if may_exist(task) else _SKIPPED
+
+
+def may_exist(task: Task) -> bool:
+    """Tell whether a host can have timers. A schedule that was deleted from the inventory has left its timer."""
+    if task.plan.get("is_unmanaged") or _are_used(task):
+        return True
+    has_systemd = task.host_plan["platform"] == "linux" and task.plan["provider"] != "process"
+    return has_systemd and _has_services(task)
+
+
+def _are_used(task: Task) -> bool:
+    """Tell whether a host has timers or schedules. An empty schedule counts, because it removes a timer."""
+    has_schedule = any(name in task.variables for name in SCHEDULES.values())
+    has_timer = bool(get_host_state(task.variables).get("deployed", {}).get("timers"))
+    return (has_schedule or has_timer) and _has_services(task)
+
+
+def _has_services(task: Task) -> bool:
+    return bool(task.host_plan["manager"] or task.host_plan["nodes"])

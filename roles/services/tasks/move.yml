@@ -14,8 +14,7 @@
       eventstore.cluster.es_step: {run: deploy.write_files}
 
     - name: Point the timers at the new directories
-      eventstore.cluster.es_step: {run: timers.set_up}
-      when: __services_has_timers
+      eventstore.cluster.es_step: {run: timers.set_up, only_if_used: true}
   rescue:
     - name: Start this host's services again if it is reachable
       eventstore.cluster.es_step: {run: move.start_after_failure}

@@ -3,7 +3,6 @@
 # What runs beside the services of a machine, after they have been removed.
 - name: Remove the timers of this host
   eventstore.cluster.es_step: {run: timers.remove}
-  when: __services_has_timers or __services_may_have_timers
 
 - name: Remove the settings of the backup repository, whose backups stay
   eventstore.cluster.es_step: {run: repository.remove}
@@ -16,5 +15,5 @@
   when: __services_host.platform == 'linux'
 
 - name: Remove the metrics exporter
-  ansible.builtin.include_tasks: exporter_absent.yml
+  eventstore.cluster.es_step: {run: deploy_services.remove_exporter}
   when: __services_host.exporter is mapping
