@@ -19,7 +19,11 @@ if t.TYPE_CHECKING:
 
 
 def write(task: Task) -> StepResult:
-    """Write a data directory at export_path on the play's only host, which playbook site need not have set up."""
+    """Write a data directory at export_path on the play's only host, which playbook site need not have set up.
+
+    For example, ``-e backup_name=latest -e export_path=/srv/copy --limit es1`` leaves a database in /srv/copy on es1.
+    A dry run chooses the backup and checks the directory, but writes nothing.
+    """
     given = read_given(task.variables, task._templar)
     dest = given.read("export_path")
     if not dest or len(task.variables["ansible_play_hosts_all"]) > 1:

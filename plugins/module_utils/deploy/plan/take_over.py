@@ -99,7 +99,10 @@ def take_over(
                     Problem("not-running", ". ".join(facts["containers"]), OWN_SERVICE, match.name, [ADOPT])
                 )
                 continue
-            problems += _check_match(plan, planned, match, accepted=bool(changes), back=bool(back))
+            if back:
+                problems += _check_returnable(planned, match)
+            else:
+                problems += _check_takeable(plan, planned, match, accepted=bool(changes))
     work = {host: _plan_change(matches[host], back=bool(back)) for host in matches}
     stopped = {host: _list_interrupted(matches[host]) for host in work if work[host]["replaces"]}
     if stopped:  # it has a key for each machine with work left
@@ -150,18 +153,30 @@ def _plan_change(matches: t.Iterable[NodeMatch], *, back: bool) -> MachineChange
     return change
 
 
-def _check_match(
-    plan: Plan, planned: MachinePlan, match: NodeMatch, *, accepted: bool, back: bool
-) -> t.Iterator[Problem]:
-    """Yield the reasons why one node cannot be taken over, or with ``back``, be rolled back."""
+def _check_takeable(plan: Plan, planned: MachinePlan, match: NodeMatch, *, accepted: bool) -> t.Iterator[Problem]:
+    """Yield the reasons why a node cannot be taken over.
+
+    For example, a node that the package runs must have the planned options. One that an interrupted run has left
+    stopped only needs a service to return to.
+    """
     if match.server and match.state == RUNS:
-        if not back:
-            yield from _check_running_node(plan, match.name, planned, match.node, match.server, accepted=accepted)
+        yield from _check_running_node(plan, match.name, planned, match.node, match.server, accepted=accepted)
     elif planned["platform"] == "windows":  # there only a turn that has begun records the other service
-        if not match.other_service and (back or match.state != DONE):
-            yield on_windows.report_missing_service(match.name, back=back)
-    elif match.state == ABSENT or (back and not match.other_service):
-        yield _report_missing_service(match.name, match.other_service, back=back)
+        if match.state != DONE and not match.other_service:
+            yield on_windows.report_missing_service(match.name, back=False)
+    elif match.state == ABSENT:
+        yield _report_missing_service(match.name, match.other_service, back=False)
+
+
+def _check_returnable(planned: MachinePlan, match: NodeMatch) -> t.Iterator[Problem]:
+    """Yield the reason why a node cannot return to its former service, for example because the package is gone."""
+    if match.server and match.state == RUNS:  # that service runs it already
+        return
+    if planned["platform"] == "windows":
+        if not match.other_service:
+            yield on_windows.report_missing_service(match.name, back=True)
+    elif match.state == ABSENT or not match.other_service:
+        yield _report_missing_service(match.name, match.other_service, back=True)
 
 
 def _select_preflight_problems(

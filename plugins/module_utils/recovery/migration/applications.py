@@ -80,7 +80,7 @@ class Applications(t.NamedTuple):
 
     # -- who is cut off ------------------------------------------------------------------------------------------------
 
-    def refuse(self, accepted: t.Sequence[str]) -> list[Problem]:
+    def list_refusals(self, accepted: t.Sequence[str]) -> list[Problem]:
         """Return the problem of a switch that would cut off known clients, unless the operator has confirmed that."""
         cut_off = self._list_cut_off()
         if not cut_off or CLIENTS in accepted:

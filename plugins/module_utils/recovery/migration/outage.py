@@ -334,21 +334,29 @@ class Outage(SharedWork):
         return self.release()
 
     def elect_old(self) -> bool:
-        """Wait again while a node opens its database, which an old server does after it has begun to answer."""
+        """Wait for a leader of the old cluster, and wait again as long as one of its nodes makes progress.
+
+        An old server answers before it has opened its database. For example, a node that needs ten minutes for that
+        outlasts the first wait. It gets further waits while it works, and one more when it has finished.
+        """
         works = {name: activity.Work(functools.partial(self._read_usage, node)) for name, node in self._old.items()}
         waits, opening = 0, list[str]()
         while True:
             try:
                 return self.elect()
-            except (EventStoreError, ModuleFailed):  # noqa: PERF203 -- each attempt takes minutes
-                before, opening = opening, [name for name, node in self._old.items() if self._is_opening(node)]
+            except (EventStoreError, ModuleFailed):
                 waits += 1
-                has_opened = bool(set(before) - set(opening))  # so the election may only just have begun
-                is_blind = any(self._measure_work(self._old[name]) is None for name in opening)
-                if not (has_opened or (is_blind and waits < _BLIND_WAITS) or _are_working(works, opening)):
+                before, opening = opening, [name for name, node in self._old.items() if self._is_opening(node)]
+                has_finished = bool(set(before) - set(opening))  # so the election may only just have begun
+                if not (has_finished or self._may_be_working(opening, works, waits)):
                     raise
-                if opening:
-                    self._hosts.show(f"These nodes are still opening their database: {', '.join(opening)}")
+            if opening:
+                self._hosts.show(f"These nodes are still opening their database: {', '.join(opening)}")
+
+    def _may_be_working(self, names: t.Sequence[str], works: t.Mapping[str, activity.Work], waits: int) -> bool:
+        """Tell whether one of these nodes works. If that cannot be measured, assume it for a limited time."""
+        is_unmeasured = any(self._measure_work(self._old[name]) is None for name in names)
+        return (is_unmeasured and waits < _BLIND_WAITS) or _are_working(works, names)
 
     @contextlib.contextmanager
     def _ask_in_time(self, node: Node) -> t.Iterator[Source]:

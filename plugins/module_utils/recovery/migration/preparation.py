@@ -56,7 +56,7 @@ class Preparation(SharedWork):
         origin = self._list_origins()[0]
         with self._hosts.open_source(origin) as source:
             log = _list_running_log(source)
-        self._check_new_options(before, log)
+        self._require_fitting_options(before, log, self._inspect_clients(before))
         for node in self._now.new.nodes:
             self._check_new_host(node, log)
         if self._wish.is_dry_run:
@@ -84,20 +84,32 @@ class Preparation(SharedWork):
         if server_traits.traits(software.version).licensed_clusters:
             self._hosts.call(node.host, trial.require_licence, software)
 
-    def _check_new_options(self, before: Catalog, log: Listing) -> None:
-        """Refuse options that do not fit the old cluster, and say which clients they would cut off."""
+    def _inspect_clients(self, before: Catalog) -> applications.Applications:
+        """Find the old cluster's clients, and keep them for the report of the switch."""
         found = applications.inspect(self._now, self._hosts, self._hosts.check_old_nodes(None))
-        found = found.omit_new_users(before.users)
-        self._remember(step_notes.APPLICATIONS, found)
+        clients = found.omit_new_users(before.users)
+        self._remember(step_notes.APPLICATIONS, clients)
+        return clients
+
+    def _require_fitting_options(self, before: Catalog, log: Listing, clients: applications.Applications) -> None:
+        """Refuse options of the new cluster that do not fit the old one.
+
+        For example, a new cluster without the TCP plugin would cut off the clients that use TCP. A rehearsal only
+        names them, and a switch is refused unless the operator has accepted that.
+        """
         problems = new_options.check_options(self._now, self._wish, before.projections, log)
-        problems += found.refuse(self._wish.accepted) if self._wish.stop_cluster else []
-        if self._wish.is_dry_run and not problems:
-            self._report(*found.describe_clients(), *found.describe_changes(has_switched=False))
-        else:  # at once, because the copy can take hours
-            for line in found.describe_clients():
-                self._hosts.show(line)
+        if self._wish.stop_cluster:
+            problems += clients.list_refusals(self._wish.accepted)
+        self._describe_clients(clients, is_refused=bool(problems))
         if problems:
             raise Refusal(problems)
+
+    def _describe_clients(self, clients: applications.Applications, *, is_refused: bool) -> None:
+        if self._wish.is_dry_run and not is_refused:
+            self._report(*clients.describe_clients(), *clients.describe_changes(has_switched=False))
+        else:  # at once, because the copy can take hours
+            for line in clients.describe_clients():
+                self._hosts.show(line)
 
     def _list_origins(self) -> list[Node]:
         """List the old nodes to copy from, the followers first.
@@ -203,7 +215,7 @@ class Preparation(SharedWork):
             reads = self._read(leader, [path for path in answers if path.startswith("/streams/")])
             self._remember(step_notes.RUNNING, self._read_catalog(leader).projections)
         verdict = comparison.compare(before, answers, reads)
-        problems = [*self._list_losses(found, verdict), *clients.refuse(self._wish.accepted)]
+        problems = [*self._list_losses(found, verdict), *clients.list_refusals(self._wish.accepted)]
         result = f"{len(verdict.missing)} are missing" if verdict.missing else "nothing is missing"
         compared = f"A trial node of {now.new.version} was compared with {now.old.name} in {verdict.summary}: {result}."
         self._report(compared, *(f"{text}." for text in verdict.notices), *found.format_lines(), "")

@@ -79,21 +79,25 @@ def _is_manager_archive(path: str) -> bool:
 
 
 def select_nodes(family: t.Iterable[Process]) -> list[Process]:
-    """Select the processes that are database nodes. Several can be one node, see ``addresses_of``.
+    """Select the processes of a service that are, or may be, database nodes.
 
-    What listens is one, and what has a node's options, unless that is a wrapper of such a process. What neither belongs
-    to these nor is a manager may be one, too.
+    For example, take a shell script that has the node's options and starts the server, which listens and runs ``df``.
+    Only the server is selected: the script is its wrapper, and ``df`` is its child. A process that has nothing to do
+    with a recognized one is selected too, because it may be a node that does not listen yet.
     """
-    others = {process.pid: process for process in family if not process.is_manager}
-    above = {pid: _list_ancestors(pid, others) for pid in others}
-    known = [pid for pid, process in others.items() if process.known_as]
-    wrappers = {over for pid in known for over in above[pid]}
-    related = wrappers.union(known)
-    return [
-        process
-        for pid, process in others.items()
-        if process.held or (pid not in wrappers and (process.named or related.isdisjoint(above[pid])))
-    ]
+    candidates = {process.pid: process for process in family if not process.is_manager}
+    ancestors = {pid: _list_ancestors(pid, candidates) for pid in candidates}
+    recognized = {pid for pid, process in candidates.items() if process.known_as}
+    wrappers = {ancestor for pid in recognized for ancestor in ancestors[pid]}
+
+    def may_be_node(process: Process) -> bool:
+        if process.held:
+            return True
+        if process.pid in wrappers:
+            return False
+        return bool(process.named) or (recognized | wrappers).isdisjoint(ancestors[process.pid])
+
+    return list(filter(may_be_node, candidates.values()))
 
 
 def _list_ancestors(pid: int, others: t.Mapping[int, Process]) -> list[int]:

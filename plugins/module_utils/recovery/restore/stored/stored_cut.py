@@ -138,7 +138,7 @@ def _list_equal_logs(survey: Survey, named: StoredLog, point: Point) -> t.Iterat
 
 def _cut_in_segments(repository: Repository, log: StoredLog, point: Point) -> Cut | None:
     """Find a point after the backup of a log; None unless the records on both sides of it were read."""
-    reaching = next((each for each in log.segments if _passes(each, point)), log.segments[-1])
+    reaching = next((each for each in log.segments if _is_known_to_reach(each, point)), log.segments[-1])
     reader = StoredReader(repository, log.cut(reaching.end))
     if lost := reader.list_lost_chunks():
         raise reader.report_lost(lost)
@@ -154,12 +154,15 @@ def _cut_in_segments(repository: Repository, log: StoredLog, point: Point) -> Cu
     return cut
 
 
-def _passes(segment: Segment, point: Point) -> bool:
-    """Tell whether the name of a segment proves that its log has a record at or after a point.
+def _is_known_to_reach(segment: Segment, point: Point) -> bool:
+    """Tell, without downloading a segment, whether it has a record at or after a point.
 
-    If the log leaves the segment before its end, the time in the name is that of another log's record.
+    Its name has its end position and the time of its last record. For example, a segment whose last record is from
+    10:05 reaches 10:03. But a log can use only the beginning of a segment, as after a restore. The record from 10:05
+    is then not a part of this log, and proves nothing.
     """
     if not point.is_time:
         return segment.end > point.value
-    whole = Segment.parse_name(segment.path)
-    return segment.ticks >= point.value and whole is not None and whole.end == segment.end
+    stored = Segment.parse_name(segment.path)
+    is_used_whole = stored is not None and stored.end == segment.end
+    return is_used_whole and segment.ticks >= point.value

@@ -73,18 +73,18 @@ def inspect(new: Cluster, *seen: t.Any, old: t.Any = None, settings: ClientSetti
 )
 def test_a_known_client_without_its_port_refuses_until_it_is_confirmed(version, options, old, client, cure):
     found = inspect(describe("new", version, options), CLIENT | client, old=old)
-    problems = found.refuse(["other"])
+    problems = found.list_refusals(["other"])
     assert bool(problems) == bool(cure)
     for problem in problems:
         assert cure in problem.hint
         assert "other,migration-clients" in str(problem.remedies[-1])
-    assert found.refuse(["migration-clients"]) == []
+    assert found.list_refusals(["migration-clients"]) == []
 
 
 def test_every_node_counts_and_every_client_is_named():
     seen = [CLIENT | {"address": f"10.9.0.{number}"} for number in range(100, 130)]
     found = inspect(describe("new", "23.10.8", PLAIN | HTTP, PLAIN, HTTP), *seen)
-    (problem,) = found.refuse([])
+    (problem,) = found.list_refusals([])
     assert all(client["address"] in problem.text for client in seen)
     http, tcp = found.list_warnings()
     assert "AtomPub is off on new2/database." in http
@@ -94,7 +94,7 @@ def test_every_node_counts_and_every_client_is_named():
 @pytest.mark.parametrize(("options", "count"), [({}, 2), (HTTP, 1), (PLAIN, 1), (PLAIN | HTTP, 0)])
 def test_without_a_known_client_a_missing_protocol_is_a_warning(options, count):
     found = inspect(describe("new", "23.10.8", options))
-    assert (found.refuse([]), len(found.list_warnings())) == ([], count)
+    assert (found.list_refusals([]), len(found.list_warnings())) == ([], count)
     assert ("No finding prevents" in str(found.advise_on_switch(Playbook("migrate")))) == (count == 0)
 
 
@@ -102,11 +102,11 @@ def test_the_licensed_plugin_counts_once_it_is_deployed(tmp_path: Path):
     config = tmp_path / "database.yaml"
     new = describe("new", "26.0.4", INSECURE, config=str(config))
     config.write_text("Insecure: true\n")
-    assert inspect(new, CLIENT, planned={"TcpPlugin": TCP}).refuse([])
+    assert inspect(new, CLIENT, planned={"TcpPlugin": TCP}).list_refusals([])
     config.write_text("TcpPlugin: {EnableExternalTcp: true, NodeTcpPort: 1119}\n")
-    assert inspect(new, CLIENT).refuse([]) == []
+    assert inspect(new, CLIENT).list_refusals([]) == []
     assert "tcp://es.test:1119;UseSslConnection=false " in str(inspect(new, CLIENT).describe_changes(has_switched=True))
-    assert "Turn on TLS" in inspect(describe("new", "26.0.4", {}, config=str(config)), CLIENT).refuse([])[0].hint
+    assert "Turn on TLS" in inspect(describe("new", "26.0.4", {}, config=str(config)), CLIENT).list_refusals([])[0].hint
 
 
 @pytest.mark.parametrize(
