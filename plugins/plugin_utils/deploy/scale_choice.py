@@ -10,7 +10,7 @@ from ...module_utils.common.versions import OTHER_VERSION
 from ...module_utils.database import identity
 from ...module_utils.database.integrity import last_verification
 from ...module_utils.deploy.checks import all_machines
-from ...module_utils.deploy.deployed.changes import check_pending_changes
+from ...module_utils.deploy.deployed.changes import check_pending_changes, check_secrets_stay
 from ...module_utils.deploy.fence.keeping import check_fence
 from ...module_utils.deploy.fence.record import list_own_nodes
 from ...module_utils.deploy.plan import conversion, scaling
@@ -69,6 +69,7 @@ def _check_hosts(
     found = all_machines.check_all_machines(gossip, plan, staying, sizes_change=True)
     problems += [problem for problem in found if not is_half_upgraded or problem["code"] != OTHER_VERSION]
     problems = problems or [problem.facts() for problem in check_pending_changes("scale", plan, staying)]
+    problems = problems or [problem.facts() for problem in check_secrets_stay(plan, staying)]
     leader = gossip["master"]["name"] if gossip["master"] else ""
     seen = identity.index_seen_nodes(looks).get(leader, {})
     is_joined = any(node.get("has_data") is False for node in identity.index_seen_nodes(staying).values())

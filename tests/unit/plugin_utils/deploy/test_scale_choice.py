@@ -23,6 +23,7 @@ STEP = NextStep("restart", "es2", ["scale"], Members([], 3), Members([], 3), han
 ANSWERS = {
     "check_fence": [],
     "check_pending_changes": [],
+    "check_secrets_stay": [],
     "holds.find_holds": [],
     "all_machines.check_all_machines": [],
     "last_verification.has_corrupt_log": False,
@@ -61,6 +62,7 @@ def plan_step(lost: str = "", empty: str = "es3", leader: str = "es1", **answers
         {"check_fence": NO},
         {"check_scaling": NO},
         {"check_pending_changes": NO},
+        {"check_secrets_stay": NO},
         {"find_way": CONVERTS, "find_holds": NO},
         {"find_way": STUCK, "check_way": NO},
         {"lost": "es3", "check_all_machines": [NO[0].facts()]},

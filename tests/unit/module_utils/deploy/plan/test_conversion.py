@@ -549,6 +549,7 @@ def test_each_step_is_checked_against_the_nodes_that_take_part(
     assert [endpoint["host"] for endpoint in told.before.endpoints] == asked.split()
     assert (told.before.size, told.after.size) == sizes
     assert (told.history == "original") == (action == "join")
+    assert list(told.joining) == {"seed": ["es2", "es3"], "join": ["es2", "es3"]}.get(action, ["es3"] * (made is THREE))
     assert told.way[len(steps) :] == (["start es3, which copies all data"] if made is THREE else [])
 
 
