@@ -117,7 +117,8 @@ def test_no_host_gets_a_turn_beside_a_problem() -> None:
     task = find(FOREIGN, hostvars={"es1": {"preflight_look": {"problems": []}}}, take_over_changes="orders")
     decision = {"problems": [], "order": ["es1"], "turns": {"es1": {}}, "lines": []}
     with mock.patch.object(take_over, "take_over", return_value=decision) as decide:
-        assert take_over.decide(task) == {"order": ["es1"], "turns": {"es1": {}}}
+        expected = {"order": ["es1"], "turns": {"es1": {}}, "prepared": ["es1"], "state": "started"}
+        assert take_over.decide(task) == {**expected, "done": "taken over"}
         assert schedule.list_waiting(["es1", "es2"]) == ["es1"]
         assert decide.call_args.kwargs == {"changes": "orders", "stop": "", "back": ""}
         decision["problems"] = [Problem("has-manager", "it has one", "").facts()]

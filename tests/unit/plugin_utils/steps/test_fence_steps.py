@@ -69,7 +69,7 @@ class Host:
         return {}
 
     def call(self, _action: object, function: t.Any, *arguments: object, **keywords: object) -> t.Any:
-        self.calls.append((function.__name__, [*arguments, *keywords.values()]))
+        self.calls.append((function.__name__, [*arguments, *(keywords[key] for key in keywords if key != "check")]))
         return self.answer[function.__name__]
 
     def run(self, work: t.Any, arguments: t.Any, variables: t.Any, *, check: bool = False) -> t.Any:

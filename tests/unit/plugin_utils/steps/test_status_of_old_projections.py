@@ -46,7 +46,7 @@ def test_a_faulted_projection_is_named_or_not_checked(
     monkeypatch: pytest.MonkeyPatch, password: str, platform: str, seen: list[object], said: str
 ) -> None:
     monkeypatch.setattr(projections, "CONFIRM_S", 0.0)
-    action = MagicMock(call_on=call_here, login=AdminLogin("admin", password))
+    action = MagicMock(call_on=call_here, is_dry_run=False, login=AdminLogin("admin", password))
     action.plan = {"hosts": {"host1": {"platform": platform, "nodes": []}}}
     action.read_looks.return_value = {"host1": {"nodes": seen}}
 
@@ -78,7 +78,7 @@ def test_a_leader_that_lists_projections_for_anyone_enables_them_only_for_a_user
     monkeypatch: pytest.MonkeyPatch, password: str, enable: list[str], commands: int, unchecked: str
 ) -> None:
     monkeypatch.setattr(projections, "CONFIRM_S", 0.0)
-    action = MagicMock(call_on=call_here, login=AdminLogin("admin", password))
+    action = MagicMock(call_on=call_here, is_dry_run=False, login=AdminLogin("admin", password))
     action.plan = {"hosts": {"host1": {"platform": "linux", "nodes": []}}}
     action.read_looks.return_value = {"host1": {"nodes": [{}]}}
     listed, accepted = dict(FAULTED), []
