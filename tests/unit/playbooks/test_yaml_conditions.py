@@ -11,7 +11,7 @@ import typing as t
 
 import pytest
 
-from tests.unit.playbooks import roll_conditions
+from tests.unit.playbooks import access_conditions, roll_conditions
 from tests.unit.playbooks.yaml_tasks import ROOT, find, list_tasks, load
 
 # In its own process, because Ansible's collection loader would take over the imports of all later tests.
@@ -52,6 +52,7 @@ def promotion(**fields: object) -> Variables:
 # -> variables that make it true, and false.
 TABLES: dict[tuple[str, ...], tuple[list[Variables], list[Variables]]] = {
     **roll_conditions.TABLES,
+    **access_conditions.TABLES,
     ("promote", "promote.end_preview"): ([promotion(only_previews=True)], [promotion()]),
     ("promote", "promote.decide is_stopped"): ([promotion(is_full_stop=True)], [promotion(is_full_stop=False)]),
     ("promote", "promote.hold"): ([promotion()], [promotion(stops=["b"]), promotion(only_previews=True)]),
