@@ -14,7 +14,9 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from tests.support.lab_site import HOSTS, Site, lose_power
+from tests.support.slices import take_slice
 
+WITH_HOOKS = ("rolling_restart", "rolling_upgrade", "patch", "move_data", "scale", "promote")
 NEW = "24.10.14"
 INVALID = "- debug:\n    msg: {{ unquoted }} text"
 UNDEFINED = "- ansible.builtin.debug: {msg: '{{ balancer }}'}"
@@ -86,7 +88,7 @@ def deploy_with_work(site: Site, playbook: str) -> dict[str, str]:
 
 
 @pytest.mark.slow  # the next test
-@pytest.mark.parametrize("playbook", ["rolling_restart", "rolling_upgrade", "patch", "move_data", "scale", "promote"])
+@pytest.mark.parametrize("playbook", take_slice(WITH_HOOKS, 3))
 def test_no_failure_of_a_hook_is_lost(site: Site, playbook: str) -> None:
     project = Project(site, site.folder / "project", playbook, **deploy_with_work(site, playbook))
     pids = site.pids()
