@@ -19,7 +19,7 @@ severities:
   warning:
     title: Warning
     consequence: >-
-      Playbook `status` lists the problem. The cluster stays healthy, and `status` does not fail because of it.
+      Playbook `status` lists the problem. The cluster stays healthy, and `status` fails only if the meaning says so.
   certificate-warning:
     title: Certificate warning
     consequence: >-
@@ -215,6 +215,22 @@ codes:
       off-site storage cannot be listed, or the newest backup may have been taken by the old site after a failover.
     remedy: >-
       Name the backup, or set `eventstore_backup_list`.
+
+  backups-exist:
+    severity: [preflight]
+    meaning: >-
+      No node has data, but the cluster has backups. Clients would write to an empty database, and a restore would then
+      discard their events.
+    remedy: >-
+      Run playbook `restore`. To start with an empty database instead, run `site` with `-e new_cluster=<cluster name>`.
+
+  backups-unknown:
+    severity: [preflight]
+    meaning: >-
+      No node has data, and a place that may have backups cannot be read: the repository, the backup directory of a host
+      or of the controller, or the storage that `eventstore_backup_list` lists. So [backups-exist] cannot be ruled out.
+    remedy: >-
+      Correct what the message names. If the cluster is new, run `site` with `-e new_cluster=<cluster name>`.
 
   behind:
     severity: [stop]
@@ -858,7 +874,8 @@ codes:
     severity: [unhealthy, preflight, start]
     meaning: >-
       A playbook has stopped this node, and keeps it stopped until its work is finished. That run is still in progress,
-      or was interrupted. The message names the playbook and who ran it.
+      or was interrupted. The message names the playbook and who ran it. Playbook `site` also holds the empty nodes of a
+      cluster that has backups, until a restore or `-e new_cluster=<cluster name>`.
     remedy: >-
       Wait for that run. If it was killed, the message has the command that finishes it, with its arguments, and the one
       that abandons it: playbook `start` with `-e release_hold=<host>`. The holds of playbook `migrate` are meant to
@@ -1714,16 +1731,25 @@ codes:
       If the voters can run again, start them with playbook `start`; then nothing is lost. If they are permanently lost,
       swap the roles in the inventory, and run playbook `promote` with `lost` and `stop_cluster`, as the message shows.
 
+  open-metadata:
+    severity: [warning]
+    meaning: >-
+      `eventstore_default_acl` limits reading, writing or deleting, but other users may still write the metadata of a
+      stream. They can truncate it, or give it an ACL of its own. Playbook `status` fails.
+    remedy: >-
+      Run playbook `definitions`, which takes that permission away. If applications need it, first list them under
+      `write_metadata`.
+
   open-projections:
     severity: [warning, preflight]
     meaning: >-
       From 20.6 to 22.10, a client without a user can read all events through the streams that projections write,
-      whatever the default ACL says. Playbook `site` does not create such a cluster with TLS, and `status` warns of an
-      existing one.
+      whatever the default ACL says. No playbook brings a closed cluster into that state, and `status` fails for one
+      that is in it.
     remedy: >-
       Use 23.10 or later, or create the cluster with `RunProjections: None`. Turning projections off later does not
-      close the streams that they have written. To accept that anyone can read, set `read: [$all]` under `user_streams`
-      in `eventstore_default_acl`.
+      close the streams that they have written. To accept that anyone can read all events, set
+      `eventstore_accept_open_projections: true`.
 
   option-invalid:
     severity: [refusal]
@@ -2123,7 +2149,7 @@ codes:
     severity: [warning]
     meaning: >-
       Up to 5.x, the replication port has no login. The firewall that closes it was never installed, has been flushed,
-      or will not be loaded at the next boot.
+      or will not be loaded at the next boot. Playbook `status` fails, because anyone can copy every event.
     remedy: >-
       Run playbook `site` on all hosts. It restarts no node. If another firewall closes the port, set
       `eventstore_firewall_peers` to a list with `any`.

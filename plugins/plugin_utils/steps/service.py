@@ -12,6 +12,7 @@ from ..common import findings
 from ..deploy import operation_wait
 from ..service import schedule, service_calls
 from ..service.service_calls import Intent
+from . import empty_start
 
 if t.TYPE_CHECKING:
     from ..common.modules import GossipOptions
@@ -20,7 +21,10 @@ if t.TYPE_CHECKING:
 
 def bring(task: Task) -> StepResult:
     """Do what the variables of the role services say."""
-    return service_calls.bring(task, read_intent(task))
+    intent = read_intent(task)
+    if intent.state in ("started", "restarted"):  # on Windows, es_service does not read the holds of a new cluster
+        empty_start.refuse_if_awaiting(task)
+    return service_calls.bring(task, intent)
 
 
 def bring_by_role(task: Task, *, leader: bool) -> StepResult:

@@ -21,6 +21,7 @@ ADVICE = frozenset(
         "missing-variables",
         "not-looked-at",
         "old-member",
+        "open-metadata",
         "open-projections",
         "options-unknown",
         "projections-enabled",

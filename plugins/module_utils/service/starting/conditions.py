@@ -267,8 +267,18 @@ def _is_still_held_by_its_operation(case: StartContext) -> Problems:
         yield from filter(None, [holds.check_own(node.hold, case.hold_owner, node.place.name)])
 
 
+def _gets_data(case: StartContext) -> bool:
+    """Tell whether empty nodes get data from the task's operation or from other nodes, or are meant to stay empty."""
+    if case.operation.traits.restores_backup or case.operation.traits.is_migration:
+        return True
+    cluster = case.cluster
+    return bool(cluster and (cluster.is_new or any(member.data.has_data for member in cluster.members)))
+
+
 def _is_held_by_no_other(case: StartContext) -> Problems:
     for node in case.nodes:
+        if node.hold and node.hold.awaits_data and _gets_data(case):
+            continue
         is_released = case.release_hold and node.hold and node.hold.may_be_released
         if node.hold and not is_released and not node.hold.belongs_to(case.operation):
             yield holds.explain(node.hold, node.place.name, case.machine)
