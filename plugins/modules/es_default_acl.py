@@ -12,13 +12,12 @@ version_added: 2.1.0
 description:
   - Sets who may read, write and delete the streams that have no access control list (ACL) of their own. Works over HTTP
     from the controller, and changes only what differs.
-  - Permissions that you do not set stay as they are. In a new database everyone has all permissions on user streams,
-    and C($admins) on system streams. Members of C($admins) always have all permissions.
+  - Permissions that you do not set stay as they are, except for O(user_streams.write_metadata). In a new database
+    everyone has all permissions on user streams, and C($admins) on system streams. Members of C($admins) always have
+    all permissions.
   - Nodes from 20.6 on need C(EnableAtomPubOverHttp=true). The module refuses nodes that run with C(Insecure), which
     enforce no ACL.
-  - A user who may write the metadata of a stream can set its ACL, or truncate it. The module warns if
-    O(user_streams.write_metadata) is granted more widely than another permission, if a name is neither a user nor a
-    group, and if stream policies replace ACLs.
+  - The module warns if a name is neither a user nor a group, and if stream policies replace ACLs.
 options:
   user_streams:
     description: The default ACL of all streams whose name does not begin with C($).
@@ -41,7 +40,8 @@ options:
         type: list
         elements: str
       write_metadata:
-        description: Users and groups that may change a stream's metadata, including its ACL.
+        description: Users and groups that may change a stream's metadata, and so truncate it or set its ACL. If you do
+          not set it, it is left only to those that are in each of your lists for reading, writing and deleting.
         type: list
         elements: str
   system_streams:
@@ -62,7 +62,6 @@ EXAMPLES = r"""
     user_streams:
       write: [orders, invoicing]
       delete: []
-      write_metadata: []
   run_once: true
 """
 

@@ -52,7 +52,7 @@ def test_files_beside_the_inventory_and_slips(tmp_path: Path) -> None:
         assert "default_acl has the unknown key user_stream: write user_streams" in said
         said = run("definitions", "--check")
         assert "projection marked would be changed: created" in said
-        assert "Set write_metadata: [] in user_streams" in said
+        assert "user_streams.write_metadata" in said
         assert nodes.changes() == []
         run("definitions")
         for name in ("marked", "wide"):

@@ -270,13 +270,11 @@ def test_the_defaults_of_a_new_subscription_are_named_once(there: Nodes) -> None
 @pytest.mark.parametrize(
     ("rights", "said"),
     [
-        ({"write": ["ops"], "delete": []}, "$all can get around user_streams.write and delete"),
-        ({"read": ["ops"], "write_metadata": ["admin"]}, "admin can get around user_streams.read,"),
         ({"write": ["nobody"], "write_metadata": []}, "user_streams.write has nobody, and there is no such user"),
         ({"write": ["ops", "$ops"], "delete": [], "write_metadata": []}, ""),
     ],
 )
-def test_an_acl_that_does_not_protect_or_locks_out_is_named(there: Nodes, rights: dict[str, t.Any], said: str) -> None:
+def test_an_acl_that_locks_out_is_named(there: Nodes, rights: dict[str, t.Any], said: str) -> None:
     found = warnings(there, DefaultAcl({"user_streams": rights}))
     assert said in found if said else found == ""
 

@@ -99,13 +99,12 @@ class DefaultAcl(Definition):
     def look(self, leader: Leader) -> State | None:
         return _read_acl(_read_last_event(leader, SETTINGS_STREAM))
 
-    def check(self, leader: Leader, found: State | None) -> None:
+    def check(self, leader: Leader, found: State | None) -> None:  # noqa: ARG002 -- as in Definition
         if not leader.has_users:
             raise self.refusal(
                 "nodes that run with Insecure have no users, and enforce no ACL",
                 "Set eventstore_tls to certificates, or remove eventstore_default_acl",
             )
-        self.warnings += _warn_about_metadata_writers({**(found or {}), **self.given})
         self.warnings += self._warn_about_unknown_names(leader)
         has_policies = server_traits.has(leader.version, "24.10.0")
         if has_policies and _read_last_event(leader, POLICY_STREAM).get("streamAccessPolicyType", "acl") != "acl":
@@ -123,8 +122,20 @@ class DefaultAcl(Definition):
             if unknown:
                 yield f"{right} has {', '.join(unknown)}, and there is no such user or group"
 
+    def wanted(self, found: State | None) -> State:
+        """Return the whole ACL. Unless it is given, write_metadata is taken from those who lack a given right.
+
+        With it, a user can truncate a stream, or give it an ACL of its own (measured).
+        """
+        acl = {**(found or {}), **self.given}
+        for streams in STREAMS:
+            name = f"{streams}.write_metadata"
+            if name in acl and name not in self.given and narrow(acl[name], self.given, streams) != acl[name]:
+                acl[name] = narrow(acl[name], acl, streams)
+        return acl
+
     def changes(self, found: State | None) -> list[Change]:
-        wanted = {**(found or {}), **self.given}
+        wanted = self.wanted(found)
         if wanted == found:
             return []
         data = {
@@ -132,8 +143,17 @@ class DefaultAcl(Definition):
             for streams, (acl, _owner) in STREAMS.items()
         }
         event = {"eventId": str(uuid.uuid4()), "eventType": "update-default-acl", "data": data}
-        changed = [name for name in self.given if not found or wanted[name] != found[name]]
+        changed = [name for name in {**self.given, **wanted} if not found or wanted[name] != found[name]]
         return [Change("POST", SETTINGS_STREAM, [event], ", ".join(changed))]
+
+
+def narrow(names: list[str], acl: t.Mapping[str, list[str]], streams: str) -> list[str]:
+    """Return those of ``names`` whom an ACL lets read, write and delete. A right that it lacks is everyone's."""
+    for right in ("read", "write", "delete"):
+        allowed = acl.get(f"{streams}.{right}", [EVERYONE])
+        if EVERYONE not in allowed:
+            names = allowed if EVERYONE in names else [name for name in names if name in (*allowed, ADMINS)]
+    return names
 
 
 def is_acl_written(leader: Leader) -> bool:
@@ -170,19 +190,6 @@ def _list_names(who: object, default: str) -> list[str]:
     if isinstance(who, list):
         return sorted(map(str, who))
     return [who if isinstance(who, str) else default]
-
-
-def _warn_about_metadata_writers(acl: State) -> t.Iterator[str]:
-    """Warn about users who may write metadata: they can give a stream its own ACL, or truncate it (measured)."""
-    for streams in STREAMS:
-        may_change = set(acl[f"{streams}.write_metadata"]) - {ADMINS}
-        rights = {right: acl[f"{streams}.{right}"] for right in ("read", "write", "delete")}
-        narrower = [right for right, names in rights.items() if EVERYONE not in names and may_change - set(names)]
-        if narrower:
-            yield (
-                f"{', '.join(sorted(may_change))} can get around {streams}.{' and '.join(narrower)}, by writing the "
-                f"metadata of a stream. Set write_metadata: [] in {streams}"
-            )
 
 
 class Subscription(Definition):

@@ -36,14 +36,34 @@ def subscribe(**entry: object) -> Subscription:
 
 @pytest.mark.parametrize("encode", [json.dumps, dict])
 def test_an_acl_keeps_the_rights_that_the_entry_leaves_out(encode: t.Callable[[t.Any], object]) -> None:
-    answers = {"/streams/$settings": make_page(encode({"$userStreamAcl": {"$r": ["b", "a"], "$w": "c"}}))}
+    answers = {"/streams/$settings": make_page(encode({"$userStreamAcl": {"$r": ["b", "a"], "$w": "c", "$mw": []}}))}
     assert plan(DefaultAcl({"user_streams": {"read": ["a", "b"]}}), answers) == []
     (change,) = plan(DefaultAcl({"user_streams": {"read": None, "write": ["c"], "delete": []}}), answers)
     assert change.text == "user_streams.delete"
     assert change.body[0]["data"] == {
-        "$userStreamAcl": {**OPEN, "$r": ["a", "b"], "$w": ["c"], "$d": []},
+        "$userStreamAcl": {**OPEN, "$r": ["a", "b"], "$w": ["c"], "$d": [], "$mw": []},
         "$systemStreamAcl": {right: ["$admins"] for right in OPEN},
     }
+
+
+@pytest.mark.parametrize(
+    ("stored", "rights", "expected"),
+    [
+        ({}, {"write": ["shop"]}, ["shop"]),
+        ({}, {"write": ["shop"], "delete": []}, []),
+        ({}, {"read": ["audit", "shop"], "write": ["billing", "shop"]}, ["shop"]),
+        ({}, {"delete": [], "write_metadata": ["$all"]}, ["$all"]),
+        ({}, {"read_metadata": []}, ["$all"]),
+        ({"$d": []}, {"write": ["shop"]}, []),
+        ({"$mw": ["billing"]}, {"write": ["shop"]}, []),
+        ({"$mw": ["$admins", "shop"]}, {"write": ["shop"]}, ["$admins", "shop"]),
+    ],
+)
+def test_metadata_are_left_to_those_who_have_all_other_rights(stored, rights, expected: list[str]) -> None:
+    acl = DefaultAcl({"user_streams": rights})
+    (change,) = plan(acl, {"/streams/$settings": make_page({"$userStreamAcl": stored})})
+    assert change.body[0]["data"]["$userStreamAcl"]["$mw"] == expected
+    assert plan(acl, {"/streams/$settings": make_page(change.body[0]["data"])}) == []
 
 
 def test_an_unreadable_acl_is_the_default_one() -> None:
@@ -61,7 +81,6 @@ def test_insecure_nodes_get_no_acl() -> None:
     [
         ({"read": ["ann", "staff", "new"], "write_metadata": ["ann"]}, "24.10.0", "acl", ""),
         ({"read": ["ann", "typo"], "write_metadata": []}, "24.10.0", "acl", "has typo,"),
-        ({"delete": []}, "24.10.0", "acl", "$all can get around user_streams.delete,"),
         ({}, "24.10.0", "streampolicy", "enforce no ACL"),
         ({}, "23.10.0", "streampolicy", ""),
     ],
