@@ -128,7 +128,7 @@ TOPICS = {
     "The cluster": "^(version|cluster_(name|mode)|managed|role|leaving|nodes|inventory_group|clone|migrate)|_options$",
     "Network": "_(ip|port|host)$|^(discovery|cluster_dns|nameservers|query_from|firewall_)",
     "Certificates and passwords": "^(tls|certificates|admin_)",
-    "Users, projections and subscriptions": "^(users|projections|default_acl)$|subscriptions$",
+    "Users, projections and subscriptions": "^(users|default_acl)$|(projections|subscriptions)$",
     "Backups": "^(backup_|continuous_backup|rclone_)",
     "Maintenance": "^(scavenge_|verify_|turn|reset_connections|report)",
     "Software": "^(archive|root|program_dirs|executable|keep_versions|windows_wrapper)",

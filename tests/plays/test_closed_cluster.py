@@ -25,6 +25,7 @@ def append(url: str, *arguments: str) -> int:
 def test_the_first_site_closes_a_cluster_whose_leader_keeps_old_logins(tmp_path: Path) -> None:
     site = Site(tmp_path, "127.0.236", eventstore_version="3.4.0", eventstore_discovery="seeds")
     site.change(**CLOSED, eventstore_environment={"LAB_KEEPS_LOGINS": "1"})
+    site.change(eventstore_backup_dir="{{ lab_machine }}/backups")
     try:
         assert "was restarted, because it had kept the old ones" in site.deploy().stdout
         for node in site.nodes:
@@ -54,6 +55,15 @@ def test_22_10_gets_atompub_for_its_acl_and_keeps_it(tmp_path: Path) -> None:
         assert "As planned" in site.done("playbooks/drift.yml")
 
         site.change(eventstore_database_options={"RunProjections": "All"})
-        assert "open-projections" in site.play("playbooks/status.yml").stdout
+        assert "open-projections" in site.refused("playbooks/site.yml")
+        site.change(eventstore_accept_open_projections=True)
+        site.deploy()
+        site.done("playbooks/rolling_restart.yml")
+        site.done("playbooks/status.yml")
+        assert append(url, *trust) == 401
+
+        site.change(eventstore_accept_open_projections=False)
+        assert "not protected: open-projections" in site.refused("playbooks/status.yml")
+        assert set(changed(site.deploy().stdout).values()) == {0}
     finally:
         site.remove()

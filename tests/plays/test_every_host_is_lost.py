@@ -8,7 +8,7 @@ import typing as t
 import uuid
 
 from tests.doubles.backup_repository import needs_rclone
-from tests.support.lab_site import HOSTS, Site, append, lose_power, stored
+from tests.support.lab_site import HOSTS, Site, append, changed, lose_power, stored
 
 if t.TYPE_CHECKING:
     from pathlib import Path
@@ -27,8 +27,10 @@ def test_site_and_restore_bring_back_the_events_from_the_repository(tmp_path: Pa
         for host in HOSTS:
             shutil.rmtree(site.lab / host)
 
-        site.deploy()
-        assert events[0] not in stored(site.master())
+        assert "restore -e backup_name=latest -e stop_cluster=cluster1" in site.deploy().stdout
+        assert set(changed(site.deploy().stdout).values()) == {0}
+        assert "the cluster has backups" in site.refused("playbooks/start.yml")
+        assert not site.node_processes()
         assert "The repository can be restored up to" in site.done("playbooks/backups.yml")
         said = site.done("playbooks/restore.yml", "-e", "backup_name=latest", "-e", "stop_cluster=cluster1")
         assert "from the repository" in said

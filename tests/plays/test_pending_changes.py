@@ -62,7 +62,8 @@ def test_mistakes_that_are_not_deployed_stop_only_a_deployment(site: Site) -> No
         "eventstore_archive_checksum": "sha256:to-do",
     }
     pending, files = ("-e", json.dumps(mistakes)), site.files()
-    for command in (["playbooks/status.yml"], ["playbooks/backup.yml"], STOP, ["playbooks/start.yml"]):
+    backup = ["playbooks/backup.yml", "-e", f"eventstore_backup_dir={site.folder}/kept"]  # not where other tests look
+    for command in (["playbooks/status.yml"], backup, STOP, ["playbooks/start.yml"]):
         done = site.play(*command, *pending)
         assert done.returncode == 0, done.stdout + done.stderr
         assert done.stderr.count("StatsPeriodSek") == 1, done.stderr

@@ -11,10 +11,20 @@ from .remote import notes
 
 if t.TYPE_CHECKING:
     from ...module_utils.cluster.gossip.types import GossipFacts
+    from ...module_utils.common.errors import ProblemFacts
     from ...module_utils.config.plan_types import Plan
     from ...module_utils.config.state_types import HostState
     from ...module_utils.deploy.plan import waits
     from ...module_utils.service.starting import holds
+
+
+@dataclass(frozen=True)
+class Backups:
+    """The backups of a cluster in which no node has data. While there are any, a deployment starts no node."""
+
+    found: str = ""  # says where
+    is_repository_unread: bool = False  # none were found so far, but the hosts have yet to get rclone
+    refusals: t.Sequence[ProblemFacts] = ()  # of a start, which apply if the repository has none either
 
 
 @dataclass(frozen=True)
@@ -27,6 +37,7 @@ class Verdict:
     absent: t.Mapping[str, waits.Absence] = field(default_factory=dict)  # in a playbook that stops one host at a time
     migration: holds.Migration | None = None  # whose new nodes playbook site deploys without starting them
     given_up: t.Sequence[str] = ()  # the addresses of lost voters, whose places the new nodes take without a quorum
+    backups: Backups = Backups()
 
 
 STATUS: Notes[HostState] = Notes("status")

@@ -19,7 +19,6 @@ from ...module_utils.common.errors import ConfigError, Problem
 from ...module_utils.config.plan_types import MachinePlan, NodePlan
 from ...module_utils.deploy.fence.record import list_own_nodes
 from ...module_utils.deploy.plan.services import build_service_arguments
-from ...module_utils.deploy.plan.starts import compute_effective_options
 from ..common import admin_login, findings, passwords
 from ..common.action import Action, TaskFailure
 from ..common.admin_login import AdminLogin
@@ -162,32 +161,17 @@ def _list_nodes(action: Action) -> list[NodePlan]:
     return [node for machine in action.plan["hosts"].values() for node in machine["nodes"]]
 
 
-def check_projections(action: Action) -> list[Problem]:
-    """Return the problem of a planned cluster with TLS whose projections would get around its ACL."""
-    version = action.plan["version"]
-    if not (action.plan["tls"] and access.has_open_projections(version)):
-        return []
-    try:
-        modes = [compute_effective_options(version, node).value("RunProjections") for node in _list_nodes(action)]
-        runs = any(str(mode).lower() != "none" for mode in modes)
-        return list(access.check_projections(version, _read_acl(action), runs_projections=runs))
-    except ConfigError:  # other checks say what is wrong with these variables
-        return []
-
-
 def require_closable(action: Action) -> None:
-    """Refuse a new cluster that could not get its default ACL, or would serve anonymous clients despite it."""
+    """Refuse a new cluster that could not get its default ACL."""
     if action.plan.get("is_unmanaged") or not first_passwords.is_new(action):
         return
-    problems = check_projections(action)
     is_needed = admin_login.has_own_users(action.plan) and access.needs_atompub(
         action.plan["version"], _read_acl(action)
     )
     if is_needed and any(node["options"].get(ATOMPUB) is False for node in _list_nodes(action)):
         text = f"{ATOMPUB} is false, but a new cluster can get its default ACL only through AtomPub"
-        problems.append(Problem("wrong-value", text, "Leave the option out until the cluster is created"))
-    if problems:
-        raise TaskFailure.of([problem.facts() for problem in problems], "Nothing was changed:")
+        problem = Problem("wrong-value", text, "Leave the option out until the cluster is created")
+        raise TaskFailure.of([problem.facts()], "Nothing was changed:")
 
 
 def _may_add_atompub(action: Action) -> bool:

@@ -32,6 +32,7 @@ from ..common.plan_problems import detach_problems
 from ..common.playbook_options import read_given
 from ..common.remote import notes
 from ..common.terminal import show
+from ..deploy import open_projections
 from ..deploy.inventory_plan import make_plan
 from ..recovery.migration_hosts import REMINDER_S, AnsibleHosts, limit_time, list_addresses
 from ..windows import migration as windows_migration
@@ -89,6 +90,9 @@ def decide(task: Task) -> StepResult:
             _refuse([Problem(HELD, text, "Wait for that run to finish", node.name)])
     with _report_refusal():
         progress = Progress.begin(now, wish, notes)
+    if "copy" in progress.steps:
+        plans, options = _read_plans(task, {}), [node.options for node in (*now.old.nodes, *now.new.nodes)]
+        open_projections.require_closed_copy(task, plans[OLD], plans[NEW], options)
     notes.keep(_STEPS, list(progress.steps))
     tasks = []
     for step in progress.steps:

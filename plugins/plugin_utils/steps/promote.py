@@ -30,7 +30,7 @@ from ..common.playbook_options import list_typed, read_given
 from ..common.remote import notes
 from ..common.runs import is_other_run_here
 from ..common.terminal import show
-from ..deploy import hooks
+from ..deploy import hooks, open_projections
 from ..recovery import node_logs
 from ..service import service_calls
 from . import deploy, deploy_services, fence, summary
@@ -84,6 +84,7 @@ def decide(task: Task, *, is_stopped: bool = False) -> StepResult:
     _refuse([seen.refusal])
     if not is_stopped:
         _fail(machines.check_machines(report(seen.cluster), plan, looks, seen.sites, seen.request))
+        open_projections.require_closed(task, plan)
     return conclude(task, seen.sites, seen.request, is_stopped=is_stopped)
 
 

@@ -25,7 +25,7 @@ from ..common.plan_problems import detach_problems
 from ..common.playbook_options import read_given
 from ..common.remote import notes
 from ..common.terminal import show
-from ..deploy import scale_choice
+from ..deploy import open_projections, scale_choice
 from ..deploy.inventory_plan import make_plan
 from ..recovery import node_logs
 from . import deploy, deploy_services, firewall, summary
@@ -94,6 +94,7 @@ def choose(task: Task) -> StepResult:
     confirmed = task.plan["cluster_name"] if task.is_dry_run else given.read("stop_cluster") or ""
     typed = scale_choice.Typed(given.read("lost"), confirmed)
     step = scale_choice.choose(gossip, task.plan, task.preflight_results, _read_logs(task), typed)
+    open_projections.require_closed(task, task.plan)
     notes.keep(STEP, step)
     for line in step.way:
         show(line)

@@ -16,7 +16,7 @@ from ...module_utils.database.data_directory import LAST_BACKUP
 from ...module_utils.database.move_aside import DB, INDEX
 from ...module_utils.host.windows import acl, answers, script
 from ...module_utils.host.windows.data_script import Copy
-from ...module_utils.recovery.backup import catalog, keys, node_backup, node_copy, store
+from ...module_utils.recovery.backup import catalog, keys, node_backup, node_copy, presence, store
 from ...module_utils.recovery.jobs import results
 from ...module_utils.recovery.jobs.host_listing import Noted
 from ...module_utils.recovery.restore.choice.sources import LogQuery
@@ -83,6 +83,12 @@ def describe_backups(host: WindowsHost, query: LogQuery) -> Noted:
             mirror.look(db, ["last-*"])
             last = results.read_last(str(db))
         return Noted(backups=catalog.describe(WindowsStore.open(mirror, query.path, query.cluster)), last=last, jobs={})
+
+
+def has_backups(host: WindowsHost, path: str, cluster: str) -> bool:
+    """Tell whether the directory ``path`` of a host has backups with events."""
+    with open_mirror(host) as mirror:
+        return presence.has_events(WindowsStore.open(mirror, path, cluster))
 
 
 class WindowsStore(store.Store):

@@ -98,8 +98,8 @@ def _lose_all(cluster: Cluster, late: Host) -> None:
         cluster.clients.excused.update(MACHINES)
         late.kill()
         _reinstall(cluster, [cluster.hosts[machine] for machine in first])
-        arguments = ("--limit", ",".join(first), "-e", "quorum_until=quorum", "-e", f"new_cluster={NAME}")
-        get_out(cluster, Command("site", arguments), _are_in_sync(cluster, first))
+        site = Command("site", ("--limit", ",".join(first)))
+        get_out(cluster, site, lambda: not any(cluster.hosts[machine].find_node() for machine in first))
         get_out(cluster, restore, _are_in_sync(cluster, first), may_discard=True)
         _bring_successor(cluster, late)
 

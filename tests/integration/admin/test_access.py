@@ -57,7 +57,7 @@ def test_a_new_cluster_gives_its_streams_to_all_listed_users_in_every_run(nodes:
 
 def test_a_new_cluster_closes_the_rights_that_its_acl_leaves_out(nodes: Nodes) -> None:
     connect(nodes, acl={"user_streams": {"read": ["$all"], "delete": [], "write": None}}).close()
-    assert read_rights(nodes) == {"$r": ["$all"], "$w": ["clients"], "$d": [], "$mr": ["clients"], "$mw": ["clients"]}
+    assert read_rights(nodes) == {"$r": ["$all"], "$w": ["clients"], "$d": [], "$mr": ["clients"], "$mw": []}
 
 
 @pytest.mark.parametrize("acl", [OPEN, OWN, {"user_streams": {"write": ["clients"]}}])
@@ -144,21 +144,6 @@ def test_without_atompub_only_an_open_acl_passes_and_users_are_still_removed(nod
 )
 def test_atompub_is_needed_to_write_an_acl(version: str, acl: access.Acl, is_needed: bool) -> None:
     assert access.needs_atompub(version, acl) == is_needed
-
-
-@pytest.mark.parametrize(
-    ("version", "acl", "runs", "is_open"),
-    [
-        ("20.6.0", {}, True, True),
-        ("22.10.5", OWN, True, True),
-        ("22.10.5", OWN, False, False),
-        ("22.10.5", {"user_streams": {"read": ["$all"]}}, True, False),
-        ("5.0.11", {}, True, False),
-        ("23.6.0", {}, True, False),
-    ],
-)
-def test_projections_get_around_the_acl(version: str, acl: access.Acl, runs: bool, is_open: bool) -> None:
-    assert bool(list(access.check_projections(version, acl, runs_projections=runs))) == is_open
 
 
 def test_a_cluster_is_open_until_it_has_an_acl(nodes: Nodes) -> None:

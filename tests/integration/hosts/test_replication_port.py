@@ -113,7 +113,7 @@ def test_a_cluster_of_an_earlier_release_gets_the_table_while_it_runs_and_keeps_
         until("systemd is idle", lambda: not cluster.run(1, "systemctl list-jobs --no-legend"))
         assert cluster.list_protected() == [1, 2, 3]
     cluster.run(2, "nft flush ruleset")
-    assert "n2: the firewall for its replication port is not in force" in cluster.play("status")
+    assert "n2: the firewall for its replication port is not in force" in cluster.play("status", fails=True)
     assert cluster.play("site").count("changed=0") == 2
     cluster.box(f"{MACHINE} stop n1 && {MACHINE} start n1")
     until("the node listens", lambda: cluster.reaches(2, 1))

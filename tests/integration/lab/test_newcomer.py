@@ -69,7 +69,7 @@ def test_the_tour_keeps_every_order_and_its_client_would_notice_a_loss(sources: 
     printed = run("make tour", sources)
     assert len(re.findall(r"\(26\.0\.4\): (\d{3,}) of \1 acknowledged orders, 0 wrong", printed)) == 9
     assert re.findall(r"^/.*/(\w+)\.html$", printed, re.MULTILINE) == ["upgrade", "undo", "rebuild"]
-    run("lab/client count --expect-empty", sources, exit_code=1)
+    run("lab/client count --expect-wrong 1", sources, exit_code=1)
     run("sed -i 1s/./x/ .lab/tour/acknowledged.txt && lab/client count", sources, exit_code=1)
 
 

@@ -171,6 +171,17 @@ def test_old_logs_are_removed(site: Site) -> None:
     assert not day.exists()
 
 
+def test_a_cluster_without_data_stays_down_until_its_backup_is_restored(site: Site) -> None:
+    event = write(site)
+    site.works("backup")
+    site.works("remove", *TYPED, "-e", "database_remove_data=cluster1")
+    assert "The nodes stay DOWN" in site.works("site")
+    assert (site.play("start")[0], pids(site)) == (2, [None] * 3)
+    name = max(path.name for machine in three(site) for path in machine.machine.path(BACKUPS).glob("2*"))
+    site.works("restore", "-e", f"backup_name={name}", *TYPED)
+    assert count_nodes_with(site, event) == 3
+
+
 def test_the_default_password_is_replaced(site: Site) -> None:
     users = [{"name": "ops", "password": "a-third-one"}]
     site.works("users", "-e", json.dumps({"eventstore_admin_password": "another-one", "eventstore_users": users}))

@@ -13,16 +13,19 @@ from dataclasses import dataclass, replace
 from ...common import server_traits
 from ...common.errors import Playbook, Problem, Remedy
 from . import canary, definitions, streams
-from .client import Change
+from .client import Admin, Change, fetch_versions
 from .streams import CLIENTS, EVERYONE, DefaultAcl
 from .users import PRESENT, Users, Wanted
 
 if t.TYPE_CHECKING:
+    import ssl
+
     from ..gossip.view import Target
 
 ACL, USERS = "eventstore_default_acl", "eventstore_users"
 ATOMPUB = "EnableAtomPubOverHttp"
-OPEN_PROJECTIONS = "open-projections"
+OPEN_PROJECTIONS, OPEN_METADATA = "open-projections", "open-metadata"
+ACCEPT_PROJECTIONS = "eventstore_accept_open_projections"
 DIFFERS = "access-differs"
 _USER_STREAMS = "user_streams"
 
@@ -34,6 +37,9 @@ def choose_first_acl(version: str, given: Acl) -> Acl:
     if not server_traits.traits(version).anonymous_streams:
         return given
     rights = dict(given.get(_USER_STREAMS) or {})
+    with_all_rights = streams.narrow([EVERYONE], DefaultAcl(given).given, _USER_STREAMS)
+    if rights.get("write_metadata") is None and EVERYONE not in with_all_rights:
+        rights["write_metadata"] = with_all_rights
     for right in streams.RIGHTS:
         if rights.get(right) is None:
             rights[right] = [CLIENTS]
@@ -64,16 +70,28 @@ def has_open_projections(version: str) -> bool:
     return traits.anonymous_streams and not traits.checks_link_targets
 
 
-def check_projections(version: str, given: Acl, *, runs_projections: bool) -> t.Iterator[Problem]:
-    """Yield a problem if the projections of a cluster with TLS show its events to all, and the ACL does not say so."""
-    is_open = runs_projections and has_open_projections(version)
-    if is_open and EVERYONE not in ((given.get(_USER_STREAMS) or {}).get("read") or ()):
-        yield Problem(
-            OPEN_PROJECTIONS,
-            f"on {version}, the streams of projections show all events to clients without a user, despite any ACL",
-            "Use 23.10 or later, or a cluster that has never run projections (RunProjections: None). To accept that "
-            f"anyone can read all events, set {ACL}: {{user_streams: {{read: [$all]}}}}",
-        )
+def lets_anyone_read(given: Acl) -> bool:
+    """Tell whether the default ACL of an inventory says that anyone may read the events."""
+    rights = given.get(_USER_STREAMS)
+    return isinstance(rights, dict) and EVERYONE in (rights.get("read") or ())
+
+
+def serves_strangers(leader: Target, trust: ssl.SSLContext | None) -> bool:
+    """Tell whether a running cluster is known to serve clients without a user, by its ACL or despite it."""
+    stranger, version = Admin(trust), fetch_versions([leader], trust)[0]
+    if server_traits.traits(version).managers:  # no stream has this name, so the default ACL decides
+        return stranger.get([leader], f"/streams/{uuid.uuid4()}", as_user=False)[0].status == 404
+    return has_open_projections(version) and definitions.Leader(leader, stranger, version).has("projections")
+
+
+def report_open_projections(version: str, *, is_planned: bool) -> Problem:
+    """Return the problem of a cluster with TLS whose projections show its events to all, or would."""
+    other_way = "Use 23.10 or later, or a cluster that has never run projections" if is_planned else "Upgrade to 23.10"
+    return Problem(
+        OPEN_PROJECTIONS,
+        f"on {version}, the streams of projections show all events to clients without a user, despite any ACL",
+        f"{other_way}. To accept that anyone can read all events, set {ACCEPT_PROJECTIONS}: true",
+    )
 
 
 @dataclass(frozen=True)
@@ -139,7 +157,8 @@ class Access:
             was_disabled = done["diff"]["before"].get(user.name, {}).get("state", PRESENT) != PRESENT
             if not (was_disabled and (check or self.accounts.accepts(user))):
                 others.append(user.name)
-        return done["changes"], [*_report_other_passwords(others), *self._compare_acl()]
+        differing = [problem for problem in self._compare_acl() if problem.code == DIFFERS]
+        return done["changes"], [*_report_other_passwords(others), *differing]
 
     def compare(self) -> list[Problem]:
         """Return a problem for the users that differ from the inventory, and one for the ACL."""
@@ -147,16 +166,29 @@ class Access:
         if changes := self.accounts.bring(self.users, check=True)["changes"]:
             text = f"the users differ from {USERS}, which needs these changes: {'; '.join(changes)}"
             problems.append(Problem("drift", text, "", remedies=[Remedy("To apply them", Playbook("users"))]))
-        return [*problems, *(replace(problem, code="drift") for problem in self._compare_acl())]
+        problems += (replace(each, code="drift") if each.code == DIFFERS else each for each in self._compare_acl())
+        return problems
 
     def _compare_acl(self) -> t.Iterator[Problem]:
-        for step in self._prepare(DefaultAcl(self.acl)):
-            yield Problem(
-                DIFFERS,
-                f"the default ACL differs from {ACL} in {step.changes[0].text}, and was left as it is",
-                "Check that applications keep the rights that they need, or correct the inventory",
-                remedies=[Remedy("To apply it", Playbook("definitions"))],
-            )
+        acl = DefaultAcl(self.acl)
+        for step in self._prepare(acl):
+            found, wanted = step.found or {}, acl.wanted(step.found)
+            changed = [name for name in {**acl.given, **wanted} if wanted[name] != found.get(name)]
+            if given := [name for name in changed if name in acl.given]:
+                yield Problem(
+                    DIFFERS,
+                    f"the default ACL differs from {ACL} in {', '.join(given)}, and was left as it is",
+                    "Check that applications keep the rights that they need, or correct the inventory",
+                    remedies=[Remedy("To apply it", Playbook("definitions"))],
+                )
+            else:  # an earlier release has applied it
+                yield Problem(
+                    OPEN_METADATA,
+                    f"{changed[0]} has {', '.join(found[changed[0]])}, who can truncate any stream or change its ACL, "
+                    f"although {ACL} does not give them all other permissions",
+                    "If applications need that permission, set write_metadata in the inventory",
+                    remedies=[Remedy("To take it away", Playbook("definitions"))],
+                )
 
     def _set_acl(self, acl: DefaultAcl) -> list[str]:
         steps = self._prepare(acl)

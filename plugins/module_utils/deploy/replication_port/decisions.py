@@ -25,7 +25,7 @@ if t.TYPE_CHECKING:
     from ...config.state_types import HostState, HostStates, ReplicationPort
 
 VARIABLE = "eventstore_firewall_peers"
-UNKNOWN_PEER = "unknown-peer"
+UNKNOWN_PEER, OPEN = "unknown-peer", "replication-port-open"
 _PORTS = ("IntTcpPort", "IntSecureTcpPort")
 
 
@@ -119,7 +119,7 @@ def report(plan: Plan, host: str, look: HostState) -> t.Iterator[Problem]:
         yield Problem("peer-shut-out", text, "", host, site)
     if lacks_table(plan, host, look) or ("sources" in state and set(list_listeners(plan, host)) - {*stored.listeners}):
         text = "the firewall for its replication port is not in force, and that port gives every event to anyone"
-        yield Problem("replication-port-open", text, "", host, site)
+        yield Problem(OPEN, text, f"If another firewall closes it, set {VARIABLE}: [any]", host, site)
 
 
 def _list_former_ports(machine: MachinePlan, state: ReplicationPort) -> list[str]:

@@ -4,10 +4,13 @@
 from __future__ import annotations
 
 import typing as t
+from dataclasses import replace
 from pathlib import Path
 
 from ...common.dry_runs import read_only
-from ..repository import contents, host_setup, rclone, rclone_setup, settings
+from ...common.errors import StorageError
+from ..backup import mounts
+from ..repository import contents, host_setup, rclone, rclone_setup, settings, storage
 from . import results
 
 
@@ -33,6 +36,28 @@ def check_first(request: Request) -> None:
     """Raise an error if rclone or new settings could not be used."""
     if not rclone_setup.provide(request.program, check=True):
         host_setup.check_first(request.wanted, request.cluster, request.path, request.leave)
+
+
+@read_only
+def has_backups(request: Request) -> bool | None:
+    """Tell whether the repository has events of the cluster; None without rclone. Raise StorageError if unreadable."""
+    if rclone_setup.provide(request.program, check=True):
+        return None
+    wanted, cluster, stored = request.wanted, request.cluster, host_setup.load_if_usable(request.path)
+    if stored and stored.location == wanted.location and not request.leave.forgets:  # one that is gone is an error
+        wanted = replace(wanted, ids=stored.ids)
+    wanted = rclone_setup.choose_environment(wanted, stored, request.leave.original or cluster)
+    if wanted.is_directory:
+        mounts.require_mounted(wanted.location)
+    try:
+        with rclone_setup.hide_login():
+            return contents.has_events(storage.open_repository(wanted, cluster))
+    except storage.NoRepository:
+        return False
+    except StorageError:
+        if request.leave.original and cluster not in wanted.ids:  # a clone's key may open only its original's part
+            return False
+        raise
 
 
 def set_up(request: Request, *, check: bool) -> host_setup.Outcome | rclone_setup.Missing:

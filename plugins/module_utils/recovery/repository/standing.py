@@ -60,7 +60,7 @@ def suggest_restore(cluster: str, *, is_unmanaged: bool) -> Remedy:
     if is_unmanaged:
         return unmanaged.suggest_export("To get that database back", cluster)
     restore = Playbook("restore", {"backup_name": "latest", "stop_cluster": cluster})
-    return Remedy("If you are rebuilding this cluster, restore it before clients write", restore)
+    return Remedy("To get that database back", restore)
 
 
 def suggest_claim(cluster: str) -> Remedy:

@@ -1,0 +1,116 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""From 20.6 to 22.10, the streams of projections show all events to clients without a user, despite any ACL.
+
+No run brings a closed cluster into that state unless the inventory accepts it. One that is open already is operated as
+before, and playbook status fails for it.
+"""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible.errors import AnsibleError
+
+from ...module_utils.cluster.admin import access
+from ...module_utils.cluster.admin.nodes import find_living_nodes
+from ...module_utils.common.errors import ConfigError, EventStoreError, Problem
+from ...module_utils.database import identity
+from ...module_utils.deploy.fence.record import list_own_nodes
+from ...module_utils.deploy.plan.starts import compute_effective_options
+from ...module_utils.recovery.migration import record
+from ..common.action import Action, TaskFailure
+from ..common.inventory_variables import Reader
+
+if t.TYPE_CHECKING:
+    from ...module_utils.config.plan_types import Plan
+    from ...module_utils.config.state_types import DeployedServer, HostStates
+
+_OPTION = "RunProjections"
+
+
+def require_closed(action: Action, running: Plan) -> None:
+    """Refuse a plan that opens a closed cluster. ``running``: the plan with the version and TLS that run now."""
+    plan, looks = action.plan, action.preflight_results
+    deployed = _list_deployed(looks)
+    # The streams that projections have written on 5.x stay, even if the new version runs none.
+    if not _would_open(plan, [node["options"] or {} for node in deployed]) or _is_accepted(Reader.of(action)):
+        return
+    if any(_is_open(node) or (node["options"] or {}).get("Insecure") for node in deployed):
+        return
+    if any(look.get("full_stop_begun") for look in looks.values()):  # which has passed this check, and has to finish
+        return
+    if not (_awaits_migration(action) or _serves_strangers(action, running)):
+        _refuse(plan)
+
+
+def require_closed_copy(action: Action, old: Plan, new: Plan, options: t.Iterable[t.Mapping[str, object]]) -> None:
+    """Refuse a migration that opens a closed database. ``options``: those of each node of both clusters."""
+    inventory = Reader.of_host(next(iter(new["hosts"])), action.variables["hostvars"])
+    if _would_open(new, options) and not (_is_accepted(inventory) or _serves_strangers(action, old)):
+        _refuse(new)
+
+
+def check(action: Action, looks: HostStates) -> list[Problem]:
+    """Return the problem of deployed nodes whose projections get around the ACL, unless the inventory accepts it."""
+    versions = [str(node["version"]) for node in _list_deployed(looks) if _is_open(node)]
+    if not versions or _is_accepted(Reader.of(action)):
+        return []
+    return [access.report_open_projections(versions[0], is_planned=False)]
+
+
+def _refuse(plan: Plan) -> t.NoReturn:
+    problem = access.report_open_projections(plan["version"], is_planned=True)
+    raise TaskFailure.of([problem.facts()], "Nothing was changed:")
+
+
+def _list_deployed(looks: HostStates) -> list[DeployedServer]:
+    return [node for look in looks.values() for node in list_own_nodes(look)]
+
+
+def _is_on(mode: object) -> bool:
+    return str(mode).lower() != "none"
+
+
+def _is_open(node: DeployedServer) -> bool:
+    options, version = node["options"] or {}, node["version"]
+    if not version or options.get("Insecure"):  # the inventory of an insecure cluster says that it has no ACL
+        return False
+    return access.has_open_projections(version) and _is_on(options.get(_OPTION))
+
+
+def _would_open(plan: Plan, present: t.Iterable[t.Mapping[str, object]]) -> bool:
+    """Tell whether the planned version would show the streams of projections. ``present``: the nodes' options now."""
+    version = plan["version"]
+    if not (plan["tls"] and access.has_open_projections(version)):
+        return False
+    nodes = [node for machine in plan["hosts"].values() for node in machine["nodes"]]
+    try:
+        planned = [compute_effective_options(version, node).value(_OPTION) for node in nodes]
+    except ConfigError:  # no node would start with these options, and other checks say so
+        return False
+    return any(map(_is_on, [*planned, *(options.get(_OPTION) for options in present)]))
+
+
+def _is_accepted(inventory: Reader) -> bool:
+    if inventory.read_if_defined(access.ACCEPT_PROJECTIONS) is True:
+        return True
+    try:
+        return access.lets_anyone_read(inventory.read(access.ACL) or {})
+    except (AnsibleError, ConfigError):  # other checks say what is wrong with it
+        return False
+
+
+def _awaits_migration(action: Action) -> bool:
+    """Tell whether playbook migrate is to replace the database. It then judges by the old cluster's ACL."""
+    phases = {node.get("migration_phase") for node in identity.index_seen_nodes(action.preflight_results).values()}
+    has_switched = not phases.isdisjoint((record.STARTED, record.FINISHED))
+    return bool(Reader.of(action).read_if_defined("eventstore_migrate_from")) and not has_switched
+
+
+def _serves_strangers(action: Action, plan: Plan) -> bool:
+    """Ask the running nodes. A cluster that does not answer counts as closed."""
+    try:
+        trust = action.load_trust(plan["tls"])
+        return access.serves_strangers(find_living_nodes(plan["endpoints"], trust)[0], trust)
+    except (AnsibleError, EventStoreError):
+        return False

@@ -1,0 +1,222 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Keeps a cluster without data from starting while it has backups. A restore would discard what clients write to it.
+
+A deployment holds such nodes before it writes their configuration, so no boot, manager or task starts them. The hold
+stays if the backups vanish. It ends when the nodes get data, or with new_cluster. Any other start is refused.
+"""
+
+from __future__ import annotations
+
+import functools
+import typing as t
+from dataclasses import replace
+
+from ansible.errors import AnsibleError
+
+from ...module_utils.common.errors import Again, EventStoreError, Playbook, Problem, Remedy
+from ...module_utils.config.state_types import get_host_state
+from ...module_utils.database import identity
+from ...module_utils.deploy.fence.record import list_own_nodes
+from ...module_utils.deploy.host_files import File
+from ...module_utils.host.coordination import ModuleFailed
+from ...module_utils.recovery.backup import catalog, presence, store
+from ...module_utils.service.starting import holds
+from ..common import current_playbook, findings, runs
+from ..common.action import TaskFailure
+from ..common.findings import Backups
+from ..common.inventory_variables import Reader
+from ..common.remote import notes
+from ..common.remote.logins import visit_host
+from ..deploy import first_passwords
+from ..recovery import host_backups
+from . import repository
+
+if t.TYPE_CHECKING:
+    from ...module_utils.cluster.gossip.types import GossipFacts
+    from ..common.step import Task
+
+EXIST, UNKNOWN, UNFINISHED = "backups-exist", "backups-unknown", "creation-unfinished"
+_LIST = "eventstore_backup_list"
+_REPOSITORY = "the backup repository"
+_FOUND_EARLIER = "an earlier run has found backups"
+
+
+def check(task: Task, gossip: GossipFacts, *, is_confirmed: bool) -> Backups:
+    """Return the backups for which a deployment has to hold the nodes. Raise TaskFailure in any other playbook.
+
+    ``is_confirmed``: the operator has typed new_cluster.
+    """
+    looks = task.preflight_results
+    nodes = identity.index_seen_nodes(looks)
+    unseen_run = any(member["answers"] and member["name"] not in nodes for member in gossip["members"])
+    if gossip["has_quorum"] or any(node.get("has_data") is not False for node in nodes.values()):
+        return Backups()
+    held = holds.select_awaiting(nodes)
+    is_majority = first_passwords.is_new_cluster(task.plan, looks)
+    is_new = is_majority and not unseen_run and not is_confirmed
+    if current_playbook.find_rules(task.variables).deploys:
+        if not is_new:
+            return Backups()
+        return Backups(_FOUND_EARLIER) if held else _search(task)
+    # Also with new_cluster: only a deployment gives a new cluster its passwords and its ACL.
+    if held:
+        raise TaskFailure.of([problem.facts() for problem in holds.find_holds(held)], "Nothing was changed:")
+    is_deployed = any(list_own_nodes(look) for look in looks.values())
+    if not is_deployed or any(node.get("is_data_missing") for node in nodes.values()):  # other checks refuse that
+        return Backups()
+    if is_new:
+        _refuse_start(task, _search(task))
+    if is_majority and any(look.get("first_passwords_marker") for look in looks.values()):
+        text = "the cluster has never run, and this playbook would start it without its passwords and its default ACL"
+        problem = Problem(UNFINISHED, text, "", remedies=[Remedy("To finish its creation", Playbook("site"))])
+        raise TaskFailure.of([problem.facts()], "Nothing was changed:")
+    return Backups()
+
+
+def _refuse_start(task: Task, backups: Backups) -> None:
+    if backups.is_repository_unread:
+        raise _report_unknown(
+            task, _REPOSITORY, f"{task.host} has no rclone. {Remedy('To install it', Playbook('site'))}"
+        )
+    if backups.found:
+        problem = Problem(EXIST, _explain(backups), "", remedies=_make_hold(task).list_ways_to_data())
+        raise TaskFailure.of([problem.facts()], "No node was started:")
+
+
+# -- the search --------------------------------------------------------------------------------------------------------
+
+
+def _search(task: Task) -> Backups:
+    """Look wherever a restore would. Raise TaskFailure if no place has backups, and one cannot be read."""
+    cluster, plan = task.plan["cluster_name"], task.plan
+    hosts = [host for host, look in task.preflight_results.items() if look.get("nodes") and host in plan["hosts"]]
+    places: dict[str, t.Callable[[], bool | None]] = {
+        _REPOSITORY: lambda: _search_repository(task),
+        "the controller": lambda: presence.has_backups(host_backups.locate_fetched(task), cluster),
+        **{f"the host {host}": functools.partial(_search_host, task, host) for host in hosts},
+        f"the storage that {_LIST} lists": lambda: _search_other_storage(task, hosts),
+    }
+    failures, is_unread = [], False
+    for place, search in places.items():
+        try:
+            has_backups = search()
+        except (AnsibleError, EventStoreError, ModuleFailed, OSError) as error:
+            failures.append(_report_unknown(task, place, str(error)))
+            continue
+        if has_backups:
+            return Backups(f"{place} has backups")
+        is_unread = is_unread or has_backups is None
+    if failures:
+        raise failures[0]
+    return Backups(is_repository_unread=is_unread)
+
+
+def _search_repository(task: Task) -> bool | None:
+    """Return None if the host has no rclone yet."""
+    return repository.has_backups(task) if Reader.of(task).read("eventstore_backup_repository") else False
+
+
+def _search_host(task: Task, host: str) -> bool:
+    machine, cluster = task.plan["hosts"][host], task.plan["cluster_name"]
+    directory = str(_read(task, host, "eventstore_backup_dir") or store.DIRECTORY)
+    if machine["platform"] == "linux":
+        data = next((node["options"]["Db"] for node in machine["nodes"]), "")
+        return task.call_on(host, presence.has_backups, directory, cluster, data)
+    from ..common.windows_host import WindowsHost  # a play without Windows hosts does not load these
+    from ..windows import backups
+
+    with visit_host(task, host) as visitor:
+        return backups.has_backups(WindowsHost(visitor, host, check_mode=True), directory, cluster)
+
+
+def _search_other_storage(task: Task, hosts: t.Sequence[str]) -> bool:
+    for host in hosts:
+        if task.plan["hosts"][host]["platform"] == "linux" and (command := _read(task, host, _LIST)):
+            return bool(task.call_on(host, catalog.list_away, str(command)))
+    return False
+
+
+def _read(task: Task, host: str, name: str) -> object:
+    reader = Reader.of(task) if host == task.host else Reader.of_host(host, task.variables["hostvars"])
+    return reader.read(name)
+
+
+def _report_unknown(task: Task, place: str, reason: str) -> TaskFailure:
+    cluster = task.plan["cluster_name"]
+    problem = Problem(
+        UNKNOWN,
+        f"no node has data, and {place} may have backups of {cluster}, but cannot be read: {reason.rstrip('.')}",
+        "",
+        remedies=[
+            Remedy("When that is fixed", Again()),
+            Remedy("If the cluster is new, to start it empty", Playbook("site", {"new_cluster": cluster})),
+        ],
+    )
+    return TaskFailure.of([problem.facts()], "No node was started:")
+
+
+# -- the hold ----------------------------------------------------------------------------------------------------------
+
+
+def is_awaiting(task: Task) -> bool:
+    """Tell whether this run deploys the nodes without starting them."""
+    return bool(findings.recall_verdict(task.plan).backups.found)
+
+
+def refuse_if_awaiting(task: Task) -> None:
+    if is_awaiting(task):
+        _refuse_start(task, findings.recall_verdict(task.plan).backups)
+
+
+def plan_holds(task: Task) -> list[File]:
+    """Return the holds that the nodes of this host lack. Call it when the host has been connected to the repository."""
+    if findings.recall_verdict(task.plan).backups.is_repository_unread:
+        _read_repository(task)
+    if not is_awaiting(task):
+        return []
+    seen = {node["name"]: node for node in get_host_state(task.variables).get("nodes", ())}
+    free = [node for node in task.host_plan["nodes"] if not seen.get(node["name"], {}).get("hold")]
+    return [File(node["config"] + holds.HOLD_SUFFIX, _make_hold(task).to_text(), 0o644) for node in free]
+
+
+def _read_repository(task: Task) -> None:
+    """Complete the search for all hosts, now that this one has rclone. In a dry run it still has none."""
+    with notes.lock_note("search for backups"):
+        verdict = findings.recall_verdict(task.plan)
+        if not verdict.backups.is_repository_unread:
+            return
+        try:
+            has_backups = _search_repository(task)
+        except ModuleFailed as error:
+            raise _report_unknown(task, _REPOSITORY, str(error)) from None
+        if has_backups is False and verdict.backups.refusals:
+            raise TaskFailure.of(verdict.backups.refusals, "No node was started:")
+        if has_backups is not None:
+            found = Backups(f"{_REPOSITORY} has backups" if has_backups else "")
+            findings.keep_verdict(task.plan, replace(verdict, backups=found))
+
+
+def _make_hold(task: Task) -> holds.Hold:
+    reader = Reader.of(task)
+    if reader.read_if_defined("eventstore_clone_of"):
+        source = "clone"
+    elif reader.read_if_defined("eventstore_migrate_from"):
+        source = "migrate"
+    else:
+        source = "restore"
+    return holds.Hold.await_data(f"{runs.identify_play()}:{task.host}", task.plan["cluster_name"], source)
+
+
+def _explain(backups: Backups) -> str:
+    return f"no node has data, but {backups.found}. A restore would discard what clients write to an empty database"
+
+
+def describe(task: Task) -> list[str]:
+    """Return the verdict of a deployment that has left the nodes down."""
+    plan, backups = task.plan, findings.recall_verdict(task.plan).backups
+    seen = task.preflight_results
+    absent = [
+        host for host, machine in plan["hosts"].items() if machine["nodes"] and not seen.get(host, {}).get("nodes")
+    ]
+    verb = "would stay" if task.is_dry_run else "stay"
+    return [f"The nodes {verb} DOWN: {_explain(backups)}.", *map(str, _make_hold(task).list_ways_to_data(absent))]
