@@ -527,6 +527,14 @@ codes:
       `eventstore_clone_of` says that this cluster is a clone of another one, but it has an archiver, or an enabled
       plugin would act on the original cluster's external systems: `Archive`, `AutoScavenge` or `Connectors`.
 
+  creation-unfinished:
+    severity: [preflight]
+    meaning: >-
+      The nodes are deployed, but have never run. Only `site` and the roles give a new cluster its passwords and its
+      default ACL, so no other playbook starts it.
+    remedy: >-
+      Run playbook `site`.
+
   cut-off:
     severity: [unhealthy]
     meaning: >-

@@ -118,7 +118,7 @@ def remove(cluster: Cluster, step: Step) -> None:
                 carry_out(cluster, Work("site"))
                 return
         carry_out(cluster, Work("remove", arguments, is_removed), step)
-        carry_out(cluster, Work("site"))
+        carry_out(cluster, Work("site", ("-e", f"new_cluster={NAME}")))
         cluster.history = (frozenset(), len(cluster.clients.acks))
         for _ in range(cluster.variables["eventstore_backup_keep"]):
             run_timers_of_empty_cluster(cluster)

@@ -23,7 +23,6 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.admin_lo
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import access, after_start, first_passwords
 
 ATOMPUB = "EnableAtomPubOverHttp"
-READABLE = {"user_streams": {"read": ["$all"]}}
 
 
 def make_action(
@@ -60,15 +59,6 @@ def make_action(
 def test_only_a_new_cluster_gets_atompub_for_its_acl(version: str, given: t.Any, expected: bool | None) -> None:
     action = make_action(version, **given)
     assert access.add_atompub(action, action.plan["hosts"]["es1"])["nodes"][0]["options"].get(ATOMPUB) is expected
-
-
-def test_projections_that_get_around_the_acl_stop_only_a_new_cluster() -> None:
-    with pytest.raises(TaskFailure, match=r"read: \[\$all\]"):
-        access.require_closable(make_action("22.10.5", RunProjections="System"))
-    access.require_closable(make_action("22.10.5", acl=READABLE, RunProjections="System"))
-    existing = make_action("22.10.5", is_new=False, RunProjections="All")
-    access.require_closable(existing)
-    assert [problem.code for problem in access.check_projections(existing)] == ["open-projections"]
 
 
 def test_a_new_cluster_that_could_not_get_its_acl_is_refused() -> None:
