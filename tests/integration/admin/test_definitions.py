@@ -52,7 +52,7 @@ def test_one_list_makes_all_and_a_second_run_changes_nothing(there: Nodes) -> No
         Subscription({"stream": "orders", "group": "billing", "max_retry_count": 3}),
     ]
     told = [
-        "default ACL of streams: user_streams.write",
+        "default ACL of streams: user_streams.write, user_streams.write_metadata",
         "projection totals: created",
         "persistent subscription orders::billing: created",
     ]

@@ -95,13 +95,13 @@ def test_refused(machines, words):
         ({"c": (10, 700)}, "--limit c,a`"),
         ({"b": None, "c": (10, 700)}, "--limit c,b`"),  # the machine that is there
         ({"a": None, "b": None, "c": None}, "To start a new cluster (discards all events that no backup has)"),
-        ({"a": None, "b": None}, "restore the latest backup (discards the data on c, and"),
+        ({"a": None, "b": None}, "site --limit a,b`, then `ansible-playbook eventstore.cluster.restore"),
     ],
 )
 def test_the_way_on_never_leaves_out_a_node_that_has_data(machines, way):
     (problem,) = plan_recovery(gossip(), PLAN, checkpoints(**machines)).problems
     assert way in problem["hint"]
-    assert ("new cluster" in problem["hint"]) == (set(machines.values()) == {None})
+    assert ("backup_name=latest" in problem["hint"]) == (set(machines.values()) == {None})
 
 
 def test_replicas_that_the_inventory_makes_voters_are_not_said_to_have_every_write():

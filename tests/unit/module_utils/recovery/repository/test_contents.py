@@ -43,7 +43,7 @@ def test_a_restore_is_advised_only_if_the_nodes_are_known_to_lack_the_database(s
     files: dict[str, bytes] = {}
     memory_storage.add_backup(files, 0)
     database = contents.identify_database(["es1", "es2"], {"es1": EMPTY, "es2": second})
-    assert ("before clients write" in describe(files, database)) == is_advised
+    assert ("To get that database back" in describe(files, database)) == is_advised
 
 
 def test_an_outage_is_not_taken_for_an_empty_repository() -> None:
