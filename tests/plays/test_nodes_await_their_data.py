@@ -54,19 +54,19 @@ def test_two_new_hosts_get_the_copy_on_the_controller_and_the_third_joins(tmp_pa
 
 
 def test_new_cluster_starts_a_held_node_with_its_passwords(project: Project) -> None:
-    project.add("eventstore", ["127.0.2.81"], "26.0.4", **LISTED)
+    project.add("eventstore", ["127.0.223.81"], "26.0.4", **LISTED)
     assert DOWN in project.play("site")
     assert "the cluster has backups" in project.play("status", fails=True)
     login = project.read_login(project.play("site", new_cluster="eventstore"))
-    assert project.log_in("127.0.2.81", login, "admin:changeit") == [200, 401]
+    assert project.log_in("127.0.223.81", login, "admin:changeit") == [200, 401]
 
 
 def test_an_open_cluster_with_projections_migrates_to_held_nodes_of_21_10(project: Project) -> None:
     options = {"eventstore_database_options": {"RunProjections": "All"}}
-    old = project.add("old", ["127.0.2.82"], "3.4.0", eventstore_cluster_mode="nodes", **options)
+    old = project.add("old", ["127.0.223.82"], "3.4.0", eventstore_cluster_mode="nodes", **options)
     old["vars"] |= OPEN
     options = {"eventstore_database_options": {"RunProjections": "All", "EnableAtomPubOverHttp": True}}
-    project.add("new", ["127.0.2.83"], "21.10.11", eventstore_migrate_from="old", **options, **LISTED)
+    project.add("new", ["127.0.223.83"], "21.10.11", eventstore_migrate_from="old", **options, **LISTED)
     project.play("site", "old")
     assert "eventstore.cluster.migrate" in project.play("site", "new").partition(DOWN)[2]
     project.play("migrate", "new", stop_cluster="old")

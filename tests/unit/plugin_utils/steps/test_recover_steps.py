@@ -107,7 +107,11 @@ def test_the_data_of_a_host_outside_of_the_limit_are_given_up_only_if_it_is_lost
 
 @pytest.mark.parametrize(
     ("emptied", "lost", "forgotten", "last"),
-    [("bc", "", "b", "site -e start_empty=c"), ("abc", "", "abc", "site -e new_cluster=cluster1"), ("ab", "c", "ab", "-e lost=c")],
+    [
+        ("bc", "", "b", "site -e start_empty=c"),
+        ("abc", "", "abc", "site -e new_cluster=cluster1"),
+        ("ab", "c", "ab", "-e lost=c"),
+    ],
 )
 def test_only_the_hosts_that_start_first_forget_their_data(emptied: str, lost: str, forgotten: str, last: str) -> None:
     hint = recover_with_lost_disks("abc".removesuffix(lost), emptied, lost).problems[0]["hint"]

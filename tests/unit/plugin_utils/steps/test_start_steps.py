@@ -42,6 +42,6 @@ def test_each_host_stops_once_and_the_leader_last(
     monkeypatch: pytest.MonkeyPatch, leader: object, is_last: bool
 ) -> None:
     monkeypatch.setattr(service_calls, "bring", Mock(return_value={"changed": True}))
-    known = {"ansible_facts": {"es_gossip": {"master": leader}}}
+    known = {"ansible_facts": {"es_gossip": {"master": leader}}, "services_state": "stopped"}
     stops = [run_step("service.bring_by_role", known, leader=last)["changed"] for last in (False, True)]
     assert stops == [not is_last, is_last]

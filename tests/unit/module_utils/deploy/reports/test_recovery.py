@@ -245,7 +245,7 @@ def test_new_cluster_starts_nodes_that_cannot_elect_without_the_data_that_are_th
 def test_a_majority_of_new_machines_is_led_to_the_restore():
     (problem,) = plan_recovery(gossip(), PLAN, checkpoints(a=None, b=None)).problems
     site, restore = problem["remedies"][0]["commands"]
-    assert (site["limit"], site["variables"]["new_cluster"]) == (["a", "b"], "cluster1")
+    assert (site["limit"], site["variables"]) == (["a", "b"], {})
     assert (restore["playbook"], restore["variables"]["lost"]) == ("restore", "c")
     assert "remedies" not in plan_recovery(gossip(), PLAN, checkpoints(a=None)).problems[0]
 
