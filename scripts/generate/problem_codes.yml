@@ -222,7 +222,7 @@ codes:
       No node has data, but the cluster has backups. Clients would write to an empty database, and a restore would then
       discard their events.
     remedy: >-
-      Run playbook `restore`. To start with an empty database instead, run `site` with `-e new_cluster=<cluster name>`.
+      Run playbook `restore`. To start with an empty database instead, run `site` with `-e new_cluster=NAME`.
 
   backups-unknown:
     severity: [preflight]
@@ -230,7 +230,7 @@ codes:
       No node has data, and a place that may have backups cannot be read: the repository, the backup directory of a host
       or of the controller, or the storage that `eventstore_backup_list` lists. So [backups-exist] cannot be ruled out.
     remedy: >-
-      Correct what the message names. If the cluster is new, run `site` with `-e new_cluster=<cluster name>`.
+      Correct what the message names. If the cluster is new, run `site` with `-e new_cluster=NAME`.
 
   behind:
     severity: [stop]
@@ -883,7 +883,7 @@ codes:
     meaning: >-
       A playbook has stopped this node, and keeps it stopped until its work is finished. That run is still in progress,
       or was interrupted. The message names the playbook and who ran it. Playbook `site` also holds the empty nodes of a
-      cluster that has backups, until a restore or `-e new_cluster=<cluster name>`.
+      cluster that has backups, until a restore or `-e new_cluster=NAME`.
     remedy: >-
       Wait for that run. If it was killed, the message has the command that finishes it, with its arguments, and the one
       that abandons it: playbook `start` with `-e release_hold=<host>`. The holds of playbook `migrate` are meant to
