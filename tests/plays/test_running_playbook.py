@@ -21,7 +21,7 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[Site]:
     try:
         for host in NEW_HOSTS:
             made.set_host(host, eventstore_leaving=True)
-        made.deploy("--limit", "node1")
+        made.deploy()
         yield made
     finally:
         made.remove()
@@ -30,7 +30,7 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[Site]:
 def test_a_restart_names_an_option_that_is_not_deployed(site: Site) -> None:
     before = site.node("node1").pid
     options = '{"eventstore_database_options": {"EnableAtomPubOverHttp": true, "StatsPeriodSec": 77}}'
-    restart = ("-e", "rolling_all=cluster1 stop_cluster=cluster1", "--limit", "node1")
+    restart = ("-e", "rolling_all=cluster1 stop_cluster=cluster1")
     said = site.done("playbooks/rolling_restart.yml", *restart, "-e", options)
     assert site.node("node1").pid != before
     assert "StatsPeriodSec" in said
