@@ -21,7 +21,8 @@ def check_all(cluster: Cluster, *, site_check: bool) -> None:
     texts = {f"the output of {run.folder.name}": run.output for run in cluster.runs}
     for host in cluster.hosts.values():
         texts[f"the journal of {host.name}"] = host.enter("journalctl", "-q", "-o", "cat").stdout
-    cluster.note(invariants.check_secrets([SECRET], texts))
+    passwords = {cluster.clients.login.password, *cluster.passwords.values()} - {""}
+    cluster.note(invariants.check_secrets([SECRET, *passwords], texts))
     if cluster.runs and site_check:
         code = cluster.play("site", "--check", "--diff")
         cluster.note(invariants.check_no_change(code, cluster.runs[-1].output))

@@ -3,10 +3,8 @@
 
 from __future__ import annotations
 
-import base64
 import http.client
 import json
-import ssl
 import threading
 import time
 import typing as t
@@ -14,10 +12,12 @@ import uuid
 
 from tests.faults.soak.invariants import Ack
 from tests.faults.soak.steps import MACHINES
+from tests.support.logins import Login
 from tests.support.watcher import IN_SYNC
 
 STREAM = "/streams/soak"
 DOWN = "down"
+HEADERS = {"Accept": "application/json", "Content-Type": "application/vnd.eventstore.events+json"}
 
 
 def find_address(machine: str) -> str:
@@ -27,16 +27,16 @@ def find_address(machine: str) -> str:
 class Clients:
     """``rounds`` has the nodes that were down, each second, without those in ``excused``: the soak has hit them."""
 
-    def __init__(self, tls: ssl.SSLContext | None, password: str) -> None:
-        self._tls = tls
-        self._headers = {"Accept": "application/json", "Content-Type": "application/vnd.eventstore.events+json"}
-        if password:
-            self._headers["Authorization"] = f"Basic {base64.b64encode(f'admin:{password}'.encode()).decode()}"
+    def __init__(self, login: Login) -> None:
+        self.use(login)
         self.acks: list[Ack] = []
         self.rounds: list[set[str]] = []
         self.excused: set[str] = set()
         self.pause_s = 0.4
         self.writing = threading.Lock()
+
+    def use(self, login: Login) -> None:
+        self.login, self.trust = login, login.load_trust()
 
     def start(self) -> None:
         for work in (self._write, self._watch):
@@ -67,10 +67,10 @@ class Clients:
     def _request(self, machine: str, path: str, body: str | None = None) -> tuple[http.client.HTTPResponse, bytes]:
         address = f"{find_address(machine)}:2113"
         connection: t.Any = http.client.HTTPConnection(address, timeout=5)
-        if self._tls:
-            connection = http.client.HTTPSConnection(address, timeout=5, context=self._tls)
+        if self.trust:
+            connection = http.client.HTTPSConnection(address, timeout=5, context=self.trust)
         try:
-            connection.request("POST" if body else "GET", path, body, self._headers)
+            connection.request("POST" if body else "GET", path, body, {**HEADERS, **self.login.headers})
             response = connection.getresponse()
             return response, response.read()
         finally:

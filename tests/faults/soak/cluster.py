@@ -18,8 +18,7 @@ from tests.faults.soak.invariants import Backup, Finding, Undecided
 from tests.faults.soak.runs import Gate, Run, wait
 from tests.faults.soak.steps import MACHINES
 from tests.support.advice import Command
-from tests.support.lab_site import OPEN
-from tests.support.watcher import trusting
+from tests.support.logins import Login
 
 NAME = "orders"
 DATA_DISK = "/var/lib/eventstore"
@@ -38,7 +37,6 @@ OLDER = {"managers": "4.1.4", "nodes": "23.10.8", "tls": "24.10.14"}  # than eac
 VARIABLES = {
     "ansible_connection": "lab_machine",
     "ansible_python_interpreter": "/usr/bin/python3",
-    **OPEN,
     "eventstore_archive": f"{WORK}/EventStore-Lab-v{{{{ eventstore_version }}}}.zip",
     "eventstore_archive_checksum": "sha256:{{ lookup('ansible.builtin.file', eventstore_archive ~ '.sha256') }}",
     "eventstore_cluster_name": NAME,
@@ -56,9 +54,10 @@ VARIABLES = {
 }
 MODERN = {"eventstore_database_options": {"EnableAtomPubOverHttp": True}}
 OF_SETUP: dict[str, dict[str, t.Any]] = {
-    "managers": {"eventstore_admin_password": "changeit"},
+    # Up to 5.x, a cluster whose backups leave the hosts needs a password in the inventory.
+    "managers": {"eventstore_admin_password": "soak-admin-password"},
     "nodes": {**MODERN, "eventstore_tls": "insecure"},
-    "tls": {**MODERN, "eventstore_admin_password": "changeit", "eventstore_certificates": f"{WORK}/certificates"},
+    "tls": MODERN,
 }
 UPDATE = [{"name": "Update, and ask for a reboot", "ansible.builtin.command": "touch /run/reboot-required"}]
 
@@ -73,7 +72,8 @@ class Cluster:
         self.variables: dict[str, t.Any] = {**VARIABLES, **OF_SETUP[setup]}
         self.first_variables: dict[str, t.Any] = {}  # of the deployment
         self.members: dict[str, dict[str, t.Any]] = {machine: {} for machine in MACHINES}
-        self.clients = Clients(None, "")
+        self.clients = Clients(Login(password=self.variables.get("eventstore_admin_password", "")))
+        self.passwords: dict[str, str] = {}  # that the playbooks used when a backup was made, by its name
         self.numbers = itertools.count(1)
         self.findings: list[Finding] = []
         self.runs: list[Run] = []  # since the last check
@@ -93,11 +93,7 @@ class Cluster:
         self.use_version(VERSIONS[self.setup][0])
         self.first_variables = dict(self.variables)
         install(self.hosts.values())
-        if self.setup == "tls":
-            self.prepare("certificates", "-e", "new_ca=true")
         self.prepare("site")
-        tls = trusting(WORK / "certificates/ca") if self.setup == "tls" else None
-        self.clients = Clients(tls, self.variables.get("eventstore_admin_password", ""))
         usual_s, self.clients.pause_s = self.clients.pause_s, 0.01
         self.clients.start()
         self.await_events(80)  # more than a chunk
@@ -138,6 +134,9 @@ class Cluster:
     def finish(self, run: Run) -> int:
         code = run.finish()
         self.say(f"  {run.folder.name} ends with {code}")
+        # A rebuild and a restore can change the login and the CA. status only repeats the commands.
+        if not code and run.command.playbook != "status" and self.variables["eventstore_cluster_name"] == NAME:
+            self.clients.use(run.fetch_login(self.clients.login))
         return code
 
     def play(self, playbook: str, *arguments: str, operator: str = "first") -> int:
@@ -186,6 +185,8 @@ class Cluster:
         backups = []
         for host in self.hosts.values():
             backups += logs.open_backups(host.name, host.locate(f"{BACKUP_DISK}/{NAME}"))
+        for backup in backups:
+            self.passwords.setdefault(backup.name, self.clients.login.password)
         return backups
 
     def list_new_backups(self, before: t.Iterable[Backup]) -> list[Backup]:

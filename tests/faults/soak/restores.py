@@ -3,11 +3,13 @@
 
 from __future__ import annotations
 
+import json
 import shutil
 import time
 
 from tests.faults.soak import invariants
 from tests.faults.soak.checks import check_bystanders, settle
+from tests.faults.soak.clients import Clients
 from tests.faults.soak.cluster import NAME, WORK, Cluster
 from tests.faults.soak.hosts import BACKUP_DISK, STORE, Host
 from tests.faults.soak.invariants import Backup, Broken, Finding
@@ -16,6 +18,9 @@ from tests.faults.soak.operating import Work, carry_out
 from tests.faults.soak.runs import wait, watch
 from tests.faults.soak.services import allow_outage, more_machines
 from tests.faults.soak.steps import Step
+from tests.support.logins import Login
+
+STAGING_PASSWORD = "soak-staging-password"  # noqa: S105 -- of no real cluster
 
 
 def restore(cluster: Cluster, step: Step) -> None:
@@ -134,16 +139,26 @@ def clone(cluster: Cluster, step: Step) -> None:
     source = cluster.hosts[backup.machine].locate(f"{BACKUP_DISK}/{NAME}/{backup.name}")
     shutil.copytree(source, fetched / NAME / backup.name)
     production = cluster.variables, cluster.members
-    staging = {"eventstore_cluster_name": "staging", "eventstore_clone_of": NAME, "eventstore_backup_receive": ""}
-    cluster.variables = {**cluster.variables, **staging, "eventstore_backup_fetch": str(fetched)}
+    cluster.variables = {
+        **cluster.variables,
+        "eventstore_cluster_name": "staging",
+        "eventstore_clone_of": NAME,
+        "eventstore_admin_password": STAGING_PASSWORD,
+        "eventstore_backup_receive": "",
+        "eventstore_backup_fetch": str(fetched),
+    }
     cluster.members = {machine: {} for machine in machines}
-    arguments = ("-e", f"backup_name={backup.name}", "-e", "stop_cluster=staging", "-e", "clone_password=changeit")
+    vault = fetched.with_suffix(".json")
+    vault.write_text(json.dumps({"clone_password": cluster.passwords[backup.name]}))
+    arguments = ("-e", f"backup_name={backup.name}", "-e", "stop_cluster=staging", "-e", f"@{vault}")
+    clients = Clients(Login(password=STAGING_PASSWORD))
 
     def is_copy(machine: str) -> bool:
-        return bool(Host(machine).find_node()) and watch(lambda: cluster.clients.read(machine) == backup.events, 60)
+        return bool(Host(machine).find_node()) and watch(lambda: clients.read(machine) == backup.events, 60)
 
     with more_machines(*machines):
         cluster.prepare("site")
+        clients.use(cluster.runs[-1].fetch_login(clients.login))
         alone = tuple(trouble for trouble in step.troubles if trouble not in ("stop", "restart"))
         carry_out(
             cluster,

@@ -15,6 +15,7 @@ import psutil
 
 from tests.faults.soak.invariants import Undecided
 from tests.support.advice import Command
+from tests.support.logins import Login, fetch_login
 
 HERE = Path(__file__).resolve().parent
 PATIENCE_S, PATIENCE_WITH_A_RUN_S = 300, 1800
@@ -61,7 +62,7 @@ class Run:
         self.folder, self.command = folder, command
         folder.mkdir()
         (folder / "gate.json").write_text(json.dumps(gate._asdict()))
-        environment = {
+        self._environment = {
             **os.environ,
             "HOME": str(home),
             "NO_COLOR": "1",
@@ -75,12 +76,12 @@ class Run:
             "ANSIBLE_DISPLAY_SKIPPED_HOSTS": "0",
             "ANSIBLE_PIPELINING": "1",
         }
-        environment.pop("PYTHONDONTWRITEBYTECODE", None)  # compilation takes a third of a play
+        self._environment.pop("PYTHONDONTWRITEBYTECODE", None)  # compilation takes a third of a play
         arguments = ["-i", str(inventory), str(collection / f"playbooks/{command.playbook}.yml"), *command.arguments]
         with (folder / "output").open("w") as output:
             self._process = subprocess.Popen(
                 ["ansible-playbook", *arguments],  # noqa: S607 -- that of .venv, which the box puts first
-                env=environment,
+                env=self._environment,
                 stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=output,
@@ -89,6 +90,10 @@ class Run:
     @property
     def output(self) -> str:
         return (self.folder / "output").read_text(errors="replace")
+
+    def fetch_login(self, known: Login) -> Login:
+        """Return the login, with the changes for which the run has printed a command."""
+        return fetch_login(self.output, self.folder, known, environment={**self._environment, "PWD": self.folder})
 
     def has_ended(self) -> bool:
         return self._process.poll() is not None

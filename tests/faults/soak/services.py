@@ -104,10 +104,8 @@ def change_credentials(cluster: Cluster, step: Step) -> None:
         carry_out(cluster, Work("renew_certificates", ("-e", "renew_days=4000")), step)
     if cluster.setup != "nodes":
         cluster.variables["eventstore_users"] = [{"name": f"shop{next(cluster.numbers)}", "password": "of-the-shop"}]
-        # admin keeps its first password, which is also that of each restored backup and of each new cluster.
-        if not cluster.play("users"):
-            cluster.note([Finding("exit-code", "users ends with 0, and admin still has the default password")])
-        cluster.play("definitions")
+        carry_out(cluster, Work("users"))
+        carry_out(cluster, Work("definitions"))
 
 
 def look(cluster: Cluster, step: Step) -> None:

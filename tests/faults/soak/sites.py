@@ -100,8 +100,10 @@ def _return_through_a_firewall(cluster: Cluster, step: Step | None) -> None:
 
 def _write_in_second_site(cluster: Cluster) -> str:
     event = str(uuid.uuid4())
-    url = f"{'https' if cluster.setup == 'tls' else 'http'}://{find_address(SECOND[0])}:2113{STREAM}"
-    command = ["curl", "--fail", "--insecure", "--max-time", "10", "--user", "admin:changeit", url]
+    login = cluster.clients.login
+    url = f"{login.scheme}://{find_address(SECOND[0])}:2113{STREAM}"
+    user = login._replace(ca_file=None).curl_options  # that file is on the controller
+    command = ["curl", "--fail", "--insecure", "--max-time", "10", *user, url]
     command += ["--header", "Content-Type: application/vnd.eventstore.events+json"]
     command += ["--data", json.dumps([{"eventId": event, "eventType": "soak", "data": {}}])]
     wait("the second site acknowledges an event", lambda: not Host(SECOND[0]).enter(*command).returncode)

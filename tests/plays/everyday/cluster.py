@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The cluster that all pairs share: three voters with TLS, a client that writes, and a replica on demand."""
+"""The cluster that all pairs share: three voters with the defaults, a client that writes, and a replica on demand."""
 
 from __future__ import annotations
 
@@ -11,17 +11,16 @@ import typing as t
 import urllib.request
 from pathlib import Path
 
-from tests.faults.soak.clients import Clients, find_address
+from tests.faults.soak.clients import find_address
 from tests.faults.soak.cluster import WORK, Cluster
 from tests.faults.soak.hosts import Host, install
 from tests.faults.soak.invariants import Broken
 from tests.faults.soak.runs import Gate, Run, wait
 from tests.faults.soak.steps import MACHINES
-from tests.support.watcher import trusting
 
 CONFIG = "/etc/eventstore/database.yaml"
+SECRETS = "/etc/eventstore/cluster.secrets"
 REPLICA = "node4"
-PASSWORD = "correct-horse-battery"  # noqa: S105 -- of no real cluster
 FIRST_VERSION = "24.10.4"  # each upgrade takes the next patch release
 HANDLER = "handler"
 # These shorten the refusals.
@@ -36,7 +35,7 @@ class Site(Cluster):
     def __init__(self, collection: Path, output: Path) -> None:
         super().__init__("tls", collection, output)
         self.variables = {name: value for name, value in self.variables.items() if not _UNUSED.fullmatch(name)}
-        self.variables.update(eventstore_admin_password=PASSWORD, eventstore_service_timeout=SERVICE_TIMEOUT_S)
+        self.variables["eventstore_service_timeout"] = SERVICE_TIMEOUT_S
         self.leader, self.victim, self.bystander = self.hosts.values()
 
     def deploy(self) -> None:
@@ -45,10 +44,7 @@ class Site(Cluster):
         self._write_handler()
         self.use_version(FIRST_VERSION)
         self._install(list(self.hosts.values()))
-        self.prepare("certificates", "-e", "new_ca=true")
         self.prepare("site")
-        self._trust = trusting(WORK / "certificates/ca")
-        self.clients = Clients(self._trust, PASSWORD)
         self.clients.start()
 
     def _install(self, hosts: t.Collection[Host]) -> None:
@@ -98,7 +94,7 @@ class Site(Cluster):
     def is_given_up(self, name: str) -> bool:
         """Tell whether the leader lists a host's node as dead."""
         request = f"https://{find_address(self.leader.name)}:2113/gossip"
-        with urllib.request.urlopen(request, context=self._trust, timeout=10) as answer:
+        with urllib.request.urlopen(request, context=self.clients.trust, timeout=10) as answer:
             members = json.load(answer)["members"]
         return not any(member["isAlive"] and member["httpEndPointIp"] == find_address(name) for member in members)
 

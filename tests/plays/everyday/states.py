@@ -15,11 +15,12 @@ from datetime import datetime, timedelta, timezone
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import cluster_secrets
 from tests.faults.soak.cluster import WORK
 from tests.faults.soak.hosts import Host
 from tests.faults.soak.runs import Gate, wait
 from tests.faults.soak.troubles import restart_machines
-from tests.plays.everyday.cluster import CONFIG, PASSWORD, REPLICA, Site
+from tests.plays.everyday.cluster import CONFIG, REPLICA, SECRETS, Site
 
 Phases = t.Iterator[list[str]]
 
@@ -78,7 +79,8 @@ def _aged_certificate(site: Site, age: timedelta, left: timedelta) -> t.Iterator
     host, now = site.victim, datetime.now(timezone.utc)
     path = site.read_setting(host, "CertificateFile")
     old = x509.load_pem_x509_certificate(host.locate(path).read_bytes())
-    key: t.Any = serialization.load_pem_private_key((WORK / "certificates/ca/ca.key").read_bytes(), None)
+    kept = cluster_secrets.parse(host.locate(SECRETS).read_text())
+    key: t.Any = serialization.load_pem_private_key(kept.ca_key.encode(), None)
     builder = x509.CertificateBuilder(
         old.issuer, old.subject, old.public_key(), old.serial_number, now - age, now + left, list(old.extensions)
     )
@@ -261,9 +263,9 @@ def option_added_by_hand(site: Site) -> Phases:
 
 @state("status site restart backup move_leader", is_healthy=True, needs_person="*")
 def outdated_admin_password(site: Site) -> Phases:
-    site.variables["eventstore_admin_password"] = f"former-{PASSWORD}"
+    site.variables["eventstore_admin_password"] = "of-a-former-cluster"  # noqa: S105 -- of no real one
     yield [site.leader.name]
-    site.variables["eventstore_admin_password"] = PASSWORD
+    del site.variables["eventstore_admin_password"]
 
 
 @state("patch", is_healthy=True, needs_person="*")
@@ -272,11 +274,11 @@ def unreachable_package_repository(site: Site) -> Phases:
         yield [site.victim.name]
 
 
-@state("status restart renew", needs_person="*")
-def controller_without_certificates(site: Site) -> Phases:
-    (WORK / "certificates").rename(WORK / "elsewhere")
+@state("status restart renew", is_healthy=True)
+def follower_without_secrets(site: Site) -> Phases:
+    site.victim.shell(f"mv {SECRETS} /root/secrets")
     yield [site.victim.name]
-    (WORK / "elsewhere").rename(WORK / "certificates")
+    site.victim.shell(f"mv /root/secrets {SECRETS}")
 
 
 @state("status restart patch move_leader handler")
