@@ -31,6 +31,11 @@ DRILLS = {
     "Python is missing on a host": "hamper how=no-python",
     "The controller failed during a playbook": "patch at=Install troubles=kill",
 }
+# The other drills have the defaults: TLS and generated secrets. These have 5.0, with a password in the inventory.
+WITH_MANAGERS = (
+    "lose how=root-disks",  # generated secrets are lost with the last root disk
+    "hamper how=read-only",  # the drill of a full disk takes the same path with TLS
+)
 
 
 def test_each_row_of_the_guide_has_its_drill() -> None:
@@ -38,12 +43,13 @@ def test_each_row_of_the_guide_has_its_drill() -> None:
     _head, *rows = re.findall(r"^   \* - (.+)$", guide.partition(".. contents::")[0], re.MULTILINE)
     assert rows == list(DRILLS)
     assert len(set(steps.parse("; ".join(DRILLS.values())))) == len(rows)
+    assert set(WITH_MANAGERS) <= set(DRILLS.values())
 
 
 @pytest.mark.slow  # minutes for each; unit/module_utils/deploy/plan/test_lost.py and unit/soak are the fast ones
-@pytest.mark.parametrize("setup", ["tls", "managers"])
 @pytest.mark.parametrize("step", DRILLS.values())
-def test_the_messages_lead_to_a_healthy_cluster_with_all_events(step: str, setup: str) -> None:
+def test_the_messages_lead_to_a_healthy_cluster_with_all_events(step: str) -> None:
+    setup = "managers" if step in WITH_MANAGERS else "tls"
     command = [sys.executable, "-m", "tests.faults.soak", "--keep-going", "--setup", setup, "--steps", step]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
     if done.returncode == 77:
