@@ -11,7 +11,8 @@ import uuid
 import pytest
 
 from tests.support.advice import Advice, read_advice
-from tests.support.lab_site import Site, append, curl, kill_controller, lose_power, stored, wait_for
+from tests.support.default_site import DefaultSite
+from tests.support.lab_site import kill_controller, lose_power, wait_for
 
 OLD, NEW = "24.10.14", "26.1.0"
 STATUS, RESTORE = "playbooks/status.yml", "playbooks/restore.yml"
@@ -23,11 +24,10 @@ pytestmark = pytest.mark.slow
 @pytest.fixture(scope="module")
 def site(tmp_path_factory: pytest.TempPathFactory):
     folder = tmp_path_factory.mktemp("abandon")
-    made = Site(
+    made = DefaultSite(
         folder,
         "127.0.127",
         eventstore_version=OLD,
-        eventstore_tls="insecure",
         eventstore_discovery="seeds",
         eventstore_database_options={"EnableAtomPubOverHttp": True},
         eventstore_nameservers=None,
@@ -41,27 +41,27 @@ def site(tmp_path_factory: pytest.TempPathFactory):
         made.remove()
 
 
-def write(site: Site) -> str:
+def write(site: DefaultSite) -> str:
     event = str(uuid.uuid4())
-    assert append(site.master(), event) == 201
+    assert site.append(site.master(), event) == 201
     return event
 
 
-def list_versions(site: Site) -> list[str]:
-    return sorted(json.loads(curl(f"http://{address}/info")[1])["esVersion"][:2] for address in site.nodes)
+def list_versions(site: DefaultSite) -> list[str]:
+    return sorted(site.ask_info(address)["esVersion"][:2] for address in site.nodes)
 
 
-def follow(site: Site, advice: Advice) -> None:
+def follow(site: DefaultSite, advice: Advice) -> None:
     for command in advice.commands:
         site.done(f"playbooks/{command.playbook}.yml", *command.arguments)
 
 
-def find_advice(site: Site, word: str) -> Advice:
+def find_advice(site: DefaultSite, word: str) -> Advice:
     (advice,) = [advice for advice in read_advice(site.play(STATUS).stdout) if word in str(advice)]
     return advice
 
 
-def test_a_half_done_rolling_upgrade_is_abandoned(site: Site) -> None:
+def test_a_half_done_rolling_upgrade_is_abandoned(site: DefaultSite) -> None:
     site.build(NEW)
     hook = site.folder / "once.yml"
     hook.write_text(json.dumps([{"ansible.builtin.command": f"mkdir {site.folder}/first"}]))
@@ -71,10 +71,10 @@ def test_a_half_done_rolling_upgrade_is_abandoned(site: Site) -> None:
     event = write(site)
     follow(site, find_advice(site, "upgrade_abandon"))
     assert list_versions(site) == ["24", "24", "24"]
-    assert all(event in stored(address) for address in site.nodes)
+    assert all(event in site.stored(address) for address in site.nodes)
 
 
-def test_a_restore_that_has_replaced_all_data_is_abandoned(site: Site) -> None:
+def test_a_restore_that_has_replaced_all_data_is_abandoned(site: DefaultSite) -> None:
     write(site)  # "latest" needs an event of a client
     site.done("playbooks/backup.yml", "--limit", "node1")
     event = write(site)
@@ -83,10 +83,10 @@ def test_a_restore_that_has_replaced_all_data_is_abandoned(site: Site) -> None:
         wait_for(lambda: not list(site.lab.glob("node*/data/.restore-*")))
         kill_controller(killed)
     follow(site, find_advice(site, "restore_until"))
-    assert all(event in stored(address) for address in site.nodes)
+    assert all(event in site.stored(address) for address in site.nodes)
 
 
-def test_status_and_drift_ask_where_the_nodes_are_deployed(site: Site) -> None:
+def test_status_and_drift_ask_where_the_nodes_are_deployed(site: DefaultSite) -> None:
     pending = ("-e", "eventstore_node_port=2213")
     said = site.done(STATUS, *pending)
     assert "3 of 3 nodes in sync" in said
@@ -94,12 +94,12 @@ def test_status_and_drift_ask_where_the_nodes_are_deployed(site: Site) -> None:
     assert "runs with NodePort 2113, but the inventory has 2213" in site.refused("playbooks/drift.yml", *pending)
 
 
-def test_a_lost_node_undoes_no_restore(site: Site) -> None:
+def test_a_lost_node_undoes_no_restore(site: DefaultSite) -> None:
     kept = write(site)
     (name,) = re.findall(r"backups/node1/cluster1/(\S+)", site.done("playbooks/backup.yml", "--limit", "node1"))
     for _event in range(5):
         dropped = write(site)
-    wait_for(lambda: dropped in stored(site.nodes[2]))
+    wait_for(lambda: dropped in site.stored(site.nodes[2]))
     node = site.node("node3")
     command, environment = node.cmdline(), node.environ()
     lose_power(site, "node3")
@@ -114,8 +114,8 @@ def test_a_lost_node_undoes_no_restore(site: Site) -> None:
     end = site.folder / "end"
     boot = subprocess.Popen(["/bin/sh", "-c", 'until [ -e "$0" ]; do "$@"; done', end, *command], env=environment)
     try:
-        wait_for(lambda: since in stored(site.nodes[2]), 90)
-        assert [event in stored(site.nodes[0]) for event in (kept, dropped, since)] == [True, False, True]
+        wait_for(lambda: since in site.stored(site.nodes[2]), 90)
+        assert [event in site.stored(site.nodes[0]) for event in (kept, dropped, since)] == [True, False, True]
         assert "start -e start_empty=node3" in site.refused("playbooks/start.yml")  # its mark is still the old one
     finally:
         end.touch()

@@ -3,8 +3,6 @@
 
 from __future__ import annotations
 
-import json
-import ssl
 import typing as t
 import uuid
 
@@ -13,8 +11,8 @@ import yaml
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from tests.plays.conftest import KINDS
-from tests.support.lab_site import HOSTS, Site, append, changed, curl, lose_power, stored, wait_for
-from tests.support.watcher import Writer
+from tests.support.default_site import MODERN, DefaultSite
+from tests.support.lab_site import HOSTS, Site, append, changed, lose_power, stored, wait_for
 
 NET = "127.0.234"
 SCALE = ("playbooks/scale.yml", "-e", "stop_cluster=cluster1")
@@ -24,15 +22,13 @@ UNREACHABLE_REPOSITORY = ("-e", "eventstore_backup_repository=/dev/null/backups 
 
 
 @pytest.fixture
-def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[Site]:
+def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[DefaultSite]:
     """A single node with TLS that runs on node1, and three hosts in the inventory."""
     folder = tmp_path_factory.mktemp("convert")
-    made = Site(
+    made = DefaultSite(
         folder,
         NET,
-        family="24.10",
-        eventstore_database_options={"EnableAtomPubOverHttp": True},
-        eventstore_admin_password="changeit",  # noqa: S106 -- the default of every server
+        **MODERN,
         eventstore_backup_dir=f"{folder}/backups/{{{{ inventory_hostname }}}}",
     )
     try:
@@ -49,14 +45,8 @@ def keep_only(site: Site, *hosts: str) -> None:
         site.set_host(host, eventstore_leaving=host not in hosts)
 
 
-def make_writer(site: Site) -> Writer:
-    trust = ssl.create_default_context(cafile=next((site.lab / "certificates/ca").glob("*.crt")))
-    return Writer(site.nodes, trust)
-
-
-def list_states(site: Site) -> list[str]:
-    answers = [curl(f"https://{node}/info", "--insecure") for node in site.nodes]
-    return [json.loads(body)["state"] if status == 200 else "" for status, body in answers]
+def list_states(site: DefaultSite) -> list[str]:
+    return [site.ask_state(node) for node in site.nodes]
 
 
 def read_sizes(site: Site) -> dict[str, int]:
@@ -90,8 +80,8 @@ def test_the_last_node_first_gets_the_events_that_only_leaving_nodes_have(
 
 
 @pytest.mark.slow  # the decisions: tests/unit/module_utils/deploy/plan/test_conversion.py
-def test_no_acknowledged_event_is_lost_either_way(site: Site) -> None:
-    with make_writer(site) as writer:
+def test_no_acknowledged_event_is_lost_either_way(site: DefaultSite) -> None:
+    with site.make_writer() as writer:
         wait_for(lambda: writer.acknowledged, 30)
         site.done(*SCALE)
         assert sorted(list_states(site)) == ["follower", "follower", "leader"]
@@ -112,7 +102,7 @@ def test_no_acknowledged_event_is_lost_either_way(site: Site) -> None:
 
 
 @pytest.mark.slow  # as above
-def test_a_dry_run_shows_the_steps_and_other_playbooks_point_to_scale(site: Site) -> None:
+def test_a_dry_run_shows_the_steps_and_other_playbooks_point_to_scale(site: DefaultSite) -> None:
     before = site.state()
     said = site.done("playbooks/scale.yml", "--check")
     assert "copy a backup of node1 to node2" in said
@@ -137,8 +127,8 @@ def test_a_dry_run_shows_the_steps_and_other_playbooks_point_to_scale(site: Site
 
 @pytest.mark.slow  # as above
 @pytest.mark.parametrize("loses_power", [False, True])
-def test_the_next_run_finishes_after_a_kill_at_each_change(site: Site, loses_power: bool) -> None:
-    with make_writer(site) as writer:
+def test_the_next_run_finishes_after_a_kill_at_each_change(site: DefaultSite, loses_power: bool) -> None:
+    with site.make_writer() as writer:
         wait_for(lambda: writer.acknowledged, 30)
         kill_at_each_change(site, loses_power=loses_power)
         wait_for(lambda: sorted(list_states(site)) == ["follower", "follower", "leader"], 60)
@@ -148,7 +138,7 @@ def test_the_next_run_finishes_after_a_kill_at_each_change(site: Site, loses_pow
     assert (read_sizes(site), list_hosts_with_data(site)) == ({"node3": 1}, ["node3"])
 
 
-def kill_at_each_change(site: Site, *, loses_power: bool) -> None:
+def kill_at_each_change(site: DefaultSite, *, loses_power: bool) -> None:
     """Kill the play whenever it has changed a file of a node, and run it again, until one run ends by itself."""
 
     def observe() -> object:

@@ -8,8 +8,8 @@ import signal
 
 import pytest
 
-from tests.support.lab_site import HOSTS, Site, changed, curl, has_full_cluster, wait_for
-from tests.support.watcher import Writer
+from tests.support.default_site import DefaultSite
+from tests.support.lab_site import HOSTS, changed, curl, wait_for
 
 pytestmark = pytest.mark.slow  # that nothing is stopped without its name: test_stop_start_recover.py
 NET = "127.0.99"
@@ -20,7 +20,7 @@ NEW = "4.0.3"
 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory: pytest.TempPathFactory):
-    made = Site(tmp_path_factory.mktemp("all"), NET)
+    made = DefaultSite(tmp_path_factory.mktemp("all"), NET)
     try:
         for version in (NEW, "3.9.4"):
             made.build(version)
@@ -46,7 +46,7 @@ def versions() -> dict[str, str]:
     return {host: json.loads(body)["esVersion"] if status else "" for host, (status, body) in zip(HOSTS, said)}
 
 
-def configurations(site: Site) -> dict[str, bytes]:
+def configurations(site: DefaultSite) -> dict[str, bytes]:
     return {host: (site.lab / host / "config/database.yaml").read_bytes() for host in HOSTS}
 
 
@@ -66,7 +66,7 @@ def configurations(site: Site) -> dict[str, bytes]:
     ids=["check", "not named", "not accepted", "limit", "rolls", "cannot roll"],
 )
 def test_what_a_full_stop_only_says(
-    site: Site, playbook: str, arguments: tuple[str, ...], status: int, words: list[str]
+    site: DefaultSite, playbook: str, arguments: tuple[str, ...], status: int, words: list[str]
 ) -> None:
     before = site.processes("eventstored"), configurations(site)
     done = site.play(playbook, *arguments)
@@ -74,10 +74,10 @@ def test_what_a_full_stop_only_says(
     for word in words:
         assert word in text(done.stdout), done.stdout
     assert (site.processes("eventstored"), configurations(site)) == before
-    assert has_full_cluster(NET)
+    assert site.has_leader()
 
 
-def test_a_full_stop_begins_from_a_healthy_cluster_only(site: Site) -> None:
+def test_a_full_stop_begins_from_a_healthy_cluster_only(site: DefaultSite) -> None:
     """What is beside its files is no sign of a stop that was permitted before."""
     assert site.play("playbooks/stop.yml", "--limit", "node3").returncode == 0
     for host in HOSTS:
@@ -88,10 +88,10 @@ def test_a_full_stop_begins_from_a_healthy_cluster_only(site: Site) -> None:
     assert ", and a full stop begins only when" in text(refused.stdout), refused.stdout
     assert site.processes("eventstored") == before
     assert site.play("playbooks/start.yml").returncode == 0
-    wait_for(lambda: has_full_cluster(NET))
+    wait_for(site.has_leader)
 
 
-def test_no_node_stops_if_one_host_cannot_record_the_full_stop(site: Site) -> None:
+def test_no_node_stops_if_one_host_cannot_record_the_full_stop(site: DefaultSite) -> None:
     """That host would keep running the previous version, and the others would stay down."""
     mark = f"config/database.yaml.{NEW}.full-stop"
     (site.lab / "node2" / mark).mkdir()
@@ -106,13 +106,13 @@ def test_no_node_stops_if_one_host_cannot_record_the_full_stop(site: Site) -> No
             path.unlink()
 
 
-def test_a_full_stop_goes_on_where_it_was_interrupted_and_loses_nothing(site: Site) -> None:
+def test_a_full_stop_goes_on_where_it_was_interrupted_and_loses_nothing(site: DefaultSite) -> None:
     """Killed when all is stopped; then the first machine refuses, then another one; then it comes to its end."""
     for host in ("node1", "node3"):
         (site.lab / host / "data/lab-refuses").write_text(NEW)
     old = configurations(site)
     option = ("-e", '{"eventstore_database_options": {"BetterOrdering": true}}')  # 3.4.0 does not know it
-    with Writer(NODES) as writer:
+    with site.make_writer() as writer:
         wait_for(lambda: len(writer.acknowledged) > 50)
         killed = site.start(UPGRADE, *NAMED, *option)
         wait_for(lambda: killed.poll() is not None or not site.processes("eventstored"))
@@ -158,7 +158,7 @@ def test_a_full_stop_goes_on_where_it_was_interrupted_and_loses_nothing(site: Si
         assert done.returncode == 0, done.stdout + done.stderr
         wait_for(lambda: len(writer.acknowledged) > before + 20)
     assert {host: site.node(host).pid for host in left} == left
-    assert has_full_cluster(NET)
+    assert site.has_leader()
     assert set(versions().values()) == {"4.0.3.0"}
     for address in NODES:
         wait_for(lambda address=address: not writer.lost(address))

@@ -10,21 +10,19 @@ from pathlib import Path
 import pytest
 
 from tests.doubles import corruption
-from tests.support.lab_site import HOSTS, Site, append, changed, lose_power, stored, wait_for
+from tests.support.default_site import MODERN, DefaultSite
+from tests.support.lab_site import HOSTS, changed, lose_power, wait_for
 
 NET, SECOND = "127.0.245", ("node4", "node5", "node6")
-FAILOVER = ("playbooks/promote.yml", "-e", f"lost={','.join(HOSTS)} fence=network stop_cluster=cluster1")
+FAILOVER = ("playbooks/promote.yml", "-e", f"lost={','.join(HOSTS)} stop_cluster=cluster1")
 
 
 @pytest.fixture
-def site(tmp_path: Path) -> t.Iterator[Site]:
-    made = Site(
+def site(tmp_path: Path) -> t.Iterator[DefaultSite]:
+    made = DefaultSite(
         tmp_path,
         NET,
-        eventstore_version="24.10.4",
-        eventstore_tls="insecure",
-        eventstore_discovery="seeds",
-        eventstore_database_options={"EnableAtomPubOverHttp": True},
+        **MODERN,
         eventstore_environment={"LAB_CHUNK_BYTES": "4096"},
     )
     for host in SECOND:
@@ -36,21 +34,21 @@ def site(tmp_path: Path) -> t.Iterator[Site]:
         made.remove()
 
 
-def write(*replicas: str) -> str:
+def write(site: DefaultSite, *replicas: str) -> str:
     event = str(uuid.uuid4())
-    wait_for(lambda: append(f"{NET}.11:2113", event, "--location-trusted") == 201, 60)
-    wait_for(lambda: all(event in stored(f"{NET}.1{host[-1]}:2113") for host in replicas), 60)
+    wait_for(lambda: site.append(f"{NET}.11:2113", event, "--location-trusted") == 201, 60)
+    wait_for(lambda: all(event in site.stored(f"{NET}.1{host[-1]}:2113") for host in replicas), 60)
     return event
 
 
 @pytest.mark.slow
-def test_the_best_log_is_repaired_before_the_failover_and_another_one_after_it(site: Site) -> None:
+def test_the_best_log_is_repaired_before_the_failover_and_another_one_after_it(site: DefaultSite) -> None:
     data = {host: next((site.lab / host).rglob("writer.chk")).parent for host in SECOND}
     while len(list(data["node4"].glob("chunk-*"))) < 3:
-        write()
-    write(*SECOND)
+        write(site)
+    write(site, *SECOND)
     lose_power(site, "node5", "node6")
-    last = write("node4")
+    last = write(site, "node4")
     lose_power(site, *HOSTS, "node4")
     chunk = data["node4"] / "chunk-000000.000000"
     chunk.write_bytes(chunk.read_bytes()[:1000])
@@ -67,4 +65,4 @@ def test_the_best_log_is_repaired_before_the_failover_and_another_one_after_it(s
     assert set(changed(site.play(*FAILOVER).stdout).values()) == {0}
     site.done("playbooks/repair.yml", "--limit", "node6")
     site.done(*FAILOVER)
-    assert all(last in stored(f"{NET}.1{host[-1]}:2113") for host in SECOND)
+    assert all(last in site.stored(f"{NET}.1{host[-1]}:2113") for host in SECOND)

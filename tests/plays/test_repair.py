@@ -13,33 +13,25 @@ import pytest
 import yaml
 
 from tests.doubles import corruption
-from tests.support.lab_site import (
-    HOSTS,
-    Site,
-    append,
-    as_needed,
-    changed,
-    has_full_cluster,
-    kill_controller,
-    lose_power,
-    stored,
-    wait_for,
-)
+from tests.support.default_site import MODERN, DefaultSite
+from tests.support.lab_site import HOSTS, changed, kill_controller, lose_power, wait_for
 
 REPAIR, START = "playbooks/repair.yml", "playbooks/start.yml"
 FIRST = "chunk-000000.000000"
 
 
 @pytest.fixture(scope="module")
-def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[Site]:
-    made = Site(tmp_path_factory.mktemp("repair"), "127.0.219", eventstore_environment={"LAB_CHUNK_BYTES": "262144"})
+def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[DefaultSite]:
+    made = DefaultSite(
+        tmp_path_factory.mktemp("repair"), "127.0.219", eventstore_environment={"LAB_CHUNK_BYTES": "262144"}
+    )
     try:
         made.deploy()
-        wait_for(lambda: has_full_cluster(made.net))
+        wait_for(made.has_leader)
         for _event in range(100):
             events = json.dumps([{"eventId": str(uuid.uuid4()), "eventType": "fill", "data": {"a": "MARKER" * 9000}}])
             content = "Content-Type: application/vnd.eventstore.events+json"
-            as_needed(f"http://{made.nodes[0]}/streams/fill", "-d", events, "-H", content, "-H", "Expect:")
+            made.curl(made.nodes[0], "/streams/fill", "-d", events, "-H", content, "-H", "Expect:")
             if len(list(made.lab.glob("node*/data/chunk-000003.*"))) == len(HOSTS):
                 break
         else:
@@ -49,17 +41,17 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[Site]:
         made.remove()
 
 
-def write_event(site: Site) -> str:
-    wait_for(lambda: has_full_cluster(site.net))
+def write_event(site: DefaultSite) -> str:
+    wait_for(site.has_leader)
     event = str(uuid.uuid4())
-    wait_for(lambda: append(site.nodes[0], event) == 201)
-    wait_for(lambda: all(event in stored(address) for address in site.nodes))
+    wait_for(lambda: site.append(site.nodes[0], event) == 201)
+    wait_for(lambda: all(event in site.stored(address) for address in site.nodes))
     return event
 
 
-def require_intact(site: Site, event: str) -> None:
+def require_intact(site: DefaultSite, event: str) -> None:
     write_event(site)
-    assert all(event in stored(address) for address in site.nodes)
+    assert all(event in site.stored(address) for address in site.nodes)
     assert len({(site.lab / host / "data" / FIRST).read_bytes()[128:-128] for host in HOSTS}) == 1
 
 
@@ -69,7 +61,7 @@ def change_event(db: Path) -> str:
 
 
 @pytest.mark.slow  # test_destructive.py plays a repair, and tests/faults/simulation has the kills and corruptions
-def test_one_chunk_of_a_running_node_is_replaced(site: Site) -> None:
+def test_one_chunk_of_a_running_node_is_replaced(site: DefaultSite) -> None:
     event, db = write_event(site), site.lab / "node2/data"
     change_event(db)
     corrupt, inodes = (db / FIRST).read_bytes(), {path: path.stat().st_ino for path in db.glob("chunk-*")}
@@ -84,7 +76,7 @@ def test_one_chunk_of_a_running_node_is_replaced(site: Site) -> None:
 
 
 @pytest.mark.slow  # unit/plugin_utils/steps/test_backup_steps.py
-def test_a_backup_passes_over_a_corrupt_node(site: Site) -> None:
+def test_a_backup_passes_over_a_corrupt_node(site: DefaultSite) -> None:
     where = ("-e", f"eventstore_backup_dir={site.folder}/passed-over")
     event, dry = write_event(site), site.done("playbooks/backup.yml", *where, "--check")
     (first,) = re.findall(r"(node.)/database: a backup would copy", dry)
@@ -96,7 +88,7 @@ def test_a_backup_passes_over_a_corrupt_node(site: Site) -> None:
 
 
 @pytest.mark.slow  # unit/module_utils/recovery/repair
-def test_two_nodes_are_repaired_the_stopped_one_first(site: Site) -> None:
+def test_two_nodes_are_repaired_the_stopped_one_first(site: DefaultSite) -> None:
     event, db = write_event(site), site.lab / "node3/data"
     lose_power(site, "node3")
     corruption.tear(db)
@@ -111,7 +103,7 @@ def test_two_nodes_are_repaired_the_stopped_one_first(site: Site) -> None:
 
 
 @pytest.mark.slow  # unit/module_utils/recovery/repair
-def test_a_killed_repair_finishes_in_the_next_run(site: Site) -> None:
+def test_a_killed_repair_finishes_in_the_next_run(site: DefaultSite) -> None:
     event, db = write_event(site), site.lab / "node2/data"
     change_event(db)
     corruption.renew_checksum(db / FIRST)
@@ -125,7 +117,9 @@ def test_a_killed_repair_finishes_in_the_next_run(site: Site) -> None:
 
 @pytest.mark.slow  # unit/module_utils/service/starting/test_joining.py
 @pytest.mark.parametrize("corrupt", [change_event, corruption.KINDS["writer-ahead"]], ids=["checksum", "writer"])
-def test_start_empty_heals_a_node_that_answers_before_it_exits(site: Site, corrupt: t.Callable[[Path], str]) -> None:
+def test_start_empty_heals_a_node_that_answers_before_it_exits(
+    site: DefaultSite, corrupt: t.Callable[[Path], str]
+) -> None:
     event, db = write_event(site), site.lab / "node3/data"
     node = site.node("node3")
     node.suspend()
@@ -136,7 +130,7 @@ def test_start_empty_heals_a_node_that_answers_before_it_exits(site: Site, corru
 
 
 @pytest.mark.slow
-def test_start_empty_heals_a_node_whose_files_show_no_fault(site: Site) -> None:
+def test_start_empty_heals_a_node_whose_files_show_no_fault(site: DefaultSite) -> None:
     site.need_stand_in("only it has a ballot")
     event = write_event(site)
     lose_power(site, "node3")
@@ -146,7 +140,7 @@ def test_start_empty_heals_a_node_whose_files_show_no_fault(site: Site) -> None:
 
 
 @pytest.mark.slow
-def test_one_node_is_repaired_while_the_others_are_down(site: Site) -> None:
+def test_one_node_is_repaired_while_the_others_are_down(site: DefaultSite) -> None:
     event = write_event(site)
     lose_power(site, *HOSTS)
     change_event(site.lab / "node2/data")
@@ -157,7 +151,7 @@ def test_one_node_is_repaired_while_the_others_are_down(site: Site) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("returns", [True, False], ids=["returns", "exits"])
-def test_a_repaired_node_that_falls_silent_decides_the_exit_code(site: Site, *, returns: bool) -> None:
+def test_a_repaired_node_that_falls_silent_decides_the_exit_code(site: DefaultSite, *, returns: bool) -> None:
     site.need_stand_in("only it has a ballot")
     event, db, said = write_event(site), site.lab / "node2/data", ""
     change_event(db)
@@ -180,12 +174,11 @@ def test_a_repaired_node_that_falls_silent_decides_the_exit_code(site: Site, *, 
 
 @pytest.mark.slow  # unit/plugin_utils/steps/test_repair_steps.py
 def test_a_single_node_is_repaired_from_its_backup_once_the_outage_is_accepted(tmp_path: Path) -> None:
-    environment = {"LAB_CHUNK_BYTES": "4096", "EVENTSTORE_ENABLE_ATOM_PUB_OVER_HTTP": "true"}
+    environment = {"LAB_CHUNK_BYTES": "4096"}
     backups = str(tmp_path / "backups")
-    site = Site(
-        tmp_path, "127.0.221", family="24.10", eventstore_environment=environment, eventstore_backup_dir=backups
+    site = DefaultSite(
+        tmp_path, "127.0.221", **MODERN, eventstore_environment=environment, eventstore_backup_dir=backups
     )
-    trust = ("--cacert", str(site.lab / "certificates/ca/ca.crt"))
     site.need_stand_in("its chunks can be small")
     inventory = yaml.safe_load((site.inventory / "hosts.yml").read_text())
     for host in HOSTS[1:]:
@@ -195,7 +188,7 @@ def test_a_single_node_is_repaired_from_its_backup_once_the_outage_is_accepted(t
     try:
         site.deploy()
         while not chunk.with_name("chunk-000002.000000").exists():
-            wait_for(lambda: append(site.nodes[0], str(uuid.uuid4()), *trust, scheme="https") == 201)
+            wait_for(lambda: site.append(site.nodes[0], str(uuid.uuid4())) == 201)
         site.done("playbooks/backup.yml")
         content = chunk.read_bytes()
         corruption.flip(chunk, 1000)
@@ -205,7 +198,7 @@ def test_a_single_node_is_repaired_from_its_backup_once_the_outage_is_accepted(t
         assert accept, said
         site.done(REPAIR, "--limit", "node1", "-e", accept[1])
         assert chunk.read_bytes() == content
-        assert append(site.nodes[0], str(uuid.uuid4()), *trust, scheme="https") == 201
+        assert site.append(site.nodes[0], str(uuid.uuid4())) == 201
     finally:
         site.remove()
 
@@ -213,7 +206,7 @@ def test_a_single_node_is_repaired_from_its_backup_once_the_outage_is_accepted(t
 @pytest.mark.slow
 def test_a_manager_starts_when_all_of_its_nodes_are_repaired(tmp_path: Path) -> None:
     ports = {"int_tcp_port": 3112, "ext_tcp_port": 3113, "int_http_port": 4112, "ext_http_port": 4113}
-    site = Site(tmp_path, "127.0.220")
+    site = DefaultSite(tmp_path, "127.0.220")
     site.need_managers()
     for host in HOSTS[:2]:
         site.set_host(host, eventstore_nodes=[{"name": "database"}, {"name": "second", **ports}])
@@ -231,16 +224,15 @@ def test_a_manager_starts_when_all_of_its_nodes_are_repaired(tmp_path: Path) -> 
 
 @pytest.mark.slow
 def test_a_corrupt_leader_with_tls_is_not_copied_until_it_is_repaired(tmp_path: Path) -> None:
-    environment = {"LAB_CHUNK_BYTES": "4096", "EVENTSTORE_ENABLE_ATOM_PUB_OVER_HTTP": "true"}
-    site = Site(tmp_path, "127.0.221", family="24.10", eventstore_environment=environment)
+    environment = {"LAB_CHUNK_BYTES": "4096"}
+    site = DefaultSite(tmp_path, "127.0.221", **MODERN, eventstore_environment=environment)
     site.need_stand_in("its chunks can be small")
-    trust = ("--cacert", str(site.lab / "certificates/ca/ca.crt"))
     try:
         site.deploy()
         while len(list(site.lab.glob("node*/data/chunk-000002.*"))) < len(HOSTS):
-            wait_for(lambda: append(site.nodes[0], str(uuid.uuid4()), *trust, scheme="https") == 201)
-        infos = {host: as_needed(f"https://{address}/info", *trust)[1] for host, address in zip(HOSTS, site.nodes)}
-        follower, _other, leader = sorted(HOSTS, key=lambda host: '"leader"' in infos[host].lower())
+            wait_for(lambda: site.append(site.nodes[0], str(uuid.uuid4())) == 201)
+        leader = HOSTS[site.nodes.index(site.master())]
+        follower = next(host for host in HOSTS if host != leader)
         chunk = site.lab / leader / "data/chunk-000001.000000"
         records = chunk.read_bytes()[128:-128]
         corruption.flip(chunk, 1000)

@@ -10,8 +10,8 @@ import zipfile
 
 import pytest
 
-from tests.support.lab_site import Site, changed, curl, has_full_cluster, wait_for
-from tests.support.watcher import Watcher, Writer
+from tests.support.default_site import DefaultSite
+from tests.support.lab_site import changed, curl, wait_for
 
 NET = "127.0.98"
 HOSTS = ("node1", "node2", "node3")
@@ -31,7 +31,7 @@ pytestmark = pytest.mark.slow
 @pytest.fixture(scope="module", params=["managers", "nodes"])
 def site(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory):
     mode = request.param
-    made = Site(tmp_path_factory.mktemp("upgrade"), NET, eventstore_version=OLD, eventstore_cluster_mode=mode)
+    made = DefaultSite(tmp_path_factory.mktemp("upgrade"), NET, eventstore_version=OLD, eventstore_cluster_mode=mode)
     try:
         made.build(NEW)
         if mode == "managers":
@@ -56,7 +56,7 @@ def text(output: str) -> str:
     return " ".join(output.split())
 
 
-def state(site: Site) -> dict[str, object]:
+def state(site: DefaultSite) -> dict[str, object]:
     """All that an upgrade would change."""
     files = {
         str(path): path.read_bytes()
@@ -89,7 +89,7 @@ ONE_MODE = pytest.mark.parametrize("site", ["managers"], indirect=True)
     ],
     ids=["check", "not accepted", "limit", "downgrade", "two hops", "options"],
 )
-def test_what_is_only_said(site: Site, arguments: tuple[str, ...], status: int, words: list[str]) -> None:
+def test_what_is_only_said(site: DefaultSite, arguments: tuple[str, ...], status: int, words: list[str]) -> None:
     before = state(site)
     if "5.0.11" in str(arguments):
         site.build("5.0.11")
@@ -106,7 +106,7 @@ def test_what_is_only_said(site: Site, arguments: tuple[str, ...], status: int, 
 
 @ONE_MODE
 @pytest.mark.parametrize("playbook", ["site.yml", "playbooks/rolling_restart.yml"])
-def test_nothing_else_changes_the_version(site: Site, playbook: str) -> None:
+def test_nothing_else_changes_the_version(site: DefaultSite, playbook: str) -> None:
     before = state(site)
     done = site.play(playbook, *TO)
     assert done.returncode != 0
@@ -116,15 +116,15 @@ def test_nothing_else_changes_the_version(site: Site, playbook: str) -> None:
 
 
 @ONE_MODE
-def test_a_machine_that_fails_comes_back_on_its_old_version_and_the_roll_stops(site: Site) -> None:
+def test_a_machine_that_fails_comes_back_on_its_old_version_and_the_roll_stops(site: DefaultSite) -> None:
     """Both followers refuse, so whichever is first stops the roll."""
     for host in HOSTS:
         (site.lab / host / "data/lab-refuses").write_text(NEW)
     before = {host: (site.lab / host / "config/database.yaml").read_bytes() for host in HOSTS}
     option = ("-e", '{"eventstore_database_options": {"SkipIndexVerify": true}}')  # 4.0.3 would refuse it
-    with Watcher(NODES) as watcher:
+    with site.make_watcher() as watcher:
         done = site.play(UPGRADE, *ACCEPT, *option)
-        wait_for(lambda: has_full_cluster(NET))
+        wait_for(site.has_leader)
     assert done.returncode != 0
     assert "4.1.4 failed:" in text(done.stdout), done.stdout
     assert "4.0.3 runs again" in text(done.stdout)
@@ -137,7 +137,7 @@ def test_a_machine_that_fails_comes_back_on_its_old_version_and_the_roll_stops(s
 
 
 @pytest.fixture
-def archive_of_another_version(site: Site):
+def archive_of_another_version(site: DefaultSite):
     """The archive of 4.1.4 under the name of 4.1.3. Gives a function that leaves its top directory out."""
     new, wrong = (site.lab / f"EventStore-Lab-v{version}.zip" for version in (NEW, WRONG))
 
@@ -161,7 +161,7 @@ def archive_of_another_version(site: Site):
 
 
 def test_an_archive_that_says_it_is_another_version_is_refused_before_anything_is_stopped(
-    site: Site, archive_of_another_version
+    site: DefaultSite, archive_of_another_version
 ) -> None:
     del archive_of_another_version
     before = state(site)
@@ -172,13 +172,13 @@ def test_an_archive_that_says_it_is_another_version_is_refused_before_anything_i
 
 
 def test_a_machine_that_runs_another_version_than_the_wanted_one_goes_back_and_the_roll_stops(
-    site: Site, archive_of_another_version
+    site: DefaultSite, archive_of_another_version
 ) -> None:
     archive_of_another_version()
     before = {host: (site.lab / host / "config/database.yaml").read_bytes() for host in HOSTS}
-    with Watcher(NODES) as watcher:
+    with site.make_watcher() as watcher:
         done = site.play(UPGRADE, *TO_WRONG)
-        wait_for(lambda: has_full_cluster(NET))
+        wait_for(site.has_leader)
     assert done.returncode != 0
     said = text(done.stdout)
     assert f"{WRONG} failed:" in said, done.stdout
@@ -190,18 +190,18 @@ def test_a_machine_that_runs_another_version_than_the_wanted_one_goes_back_and_t
     assert {host: (site.lab / host / "config/database.yaml").read_bytes() for host in HOSTS} == before
 
 
-def test_the_roll_takes_the_master_last_goes_on_where_it_stopped_and_loses_nothing(site: Site) -> None:
+def test_the_roll_takes_the_master_last_goes_on_where_it_stopped_and_loses_nothing(site: DefaultSite) -> None:
     """The leader's machine refuses at first: the followers are done by then, and stay as they are the second time.
 
     The second follower does not run: it comes first, as no other node can be done without before it is back.
     """
-    master = next(host for host, address in zip(HOSTS, NODES) if '"master"' in curl(f"http://{address}/info")[1])
+    master = HOSTS[NODES.index(site.master())]
     (site.lab / master / "data/lab-refuses").write_text(NEW)
     slave = [host for host in HOSTS if host != master][1]
-    with Watcher(NODES) as watcher, Writer(NODES) as writer:
+    with site.make_watcher() as watcher, site.make_writer() as writer:
         assert site.play("playbooks/stop.yml", "--limit", slave).returncode == 0
         failed = site.play(UPGRADE, *ACCEPT)
-        wait_for(lambda: has_full_cluster(NET))
+        wait_for(site.has_leader)
         assert failed.returncode != 0
         order = [HOSTS[NODES.index(address)] for address, _from, _to in watcher.outages]
         assert (order[0], order[-1]) == (slave, master)
@@ -225,7 +225,7 @@ def test_the_roll_takes_the_master_last_goes_on_where_it_stopped_and_loses_nothi
 
 
 @ONE_MODE
-def test_again_changes_nothing(site: Site) -> None:
+def test_again_changes_nothing(site: DefaultSite) -> None:
     before = state(site)
     done = site.play(UPGRADE, *TO)
     assert done.returncode == 0, done.stdout + done.stderr
@@ -235,11 +235,11 @@ def test_again_changes_nothing(site: Site) -> None:
 
 
 @pytest.mark.parametrize("site", ["nodes"], indirect=True)  # with managers: test_rolling.py
-def test_a_rolling_restart_without_managers(site: Site) -> None:
+def test_a_rolling_restart_without_managers(site: DefaultSite) -> None:
     before = {host: site.node(host).pid for host in HOSTS}
-    with Watcher(NODES) as watcher:
+    with site.make_watcher() as watcher:
         done = site.play("playbooks/rolling_restart.yml", *TO, "-e", "rolling_all=cluster1")
-        wait_for(lambda: has_full_cluster(NET))
+        wait_for(site.has_leader)
     assert done.returncode == 0, done.stdout + done.stderr
     assert watcher.worst == 1, watcher.worst_nodes
     assert all(site.node(host).pid != pid for host, pid in before.items())

@@ -10,7 +10,8 @@ import uuid
 import pytest
 
 from tests.plays.test_going_back import export_times
-from tests.support.lab_site import HOSTS, Site, append, curl, has_full_cluster, lose_power, stored, wait_for
+from tests.support.default_site import MODERN, DefaultSite
+from tests.support.lab_site import HOSTS, curl, lose_power, wait_for
 
 NET = "127.0.215"
 PROMOTE = "promote -e lost=node1,node2,node3 -e stop_cluster=cluster1"
@@ -19,15 +20,12 @@ pytestmark = pytest.mark.slow
 
 
 @pytest.fixture(scope="module")
-def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[Site]:
+def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[DefaultSite]:
     folder = tmp_path_factory.mktemp("standby")
-    made = Site(
+    made = DefaultSite(
         folder,
         NET,
-        eventstore_version="24.10.4",
-        eventstore_tls="insecure",
-        eventstore_discovery="seeds",
-        eventstore_database_options={"EnableAtomPubOverHttp": True},
+        **MODERN,
         eventstore_backup_dir=f"{folder}/backups/{{{{ inventory_hostname }}}}",
     )
     made.set_host("node4", eventstore_role="read_only", eventstore_exporter_port=9400)
@@ -38,36 +36,36 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[Site]:
         made.remove()
 
 
-def write(site: Site) -> str:
+def write(site: DefaultSite) -> str:
     event = str(uuid.uuid4())
-    assert append(site.master(), event) == 201
+    assert site.append(site.master(), event) == 201
     return event
 
 
-def test_status_and_the_exporter_say_what_a_loss_would_cost(site: Site) -> None:
+def test_status_and_the_exporter_say_what_a_loss_would_cost(site: DefaultSite) -> None:
     event = write(site)
-    wait_for(lambda: event in stored(f"{NET}.14:2113"))
+    wait_for(lambda: event in site.stored(f"{NET}.14:2113"))
     said = site.done("playbooks/status.yml")
     assert "data loss on site failover (RPO): none (best replica: node4/database)" in said
     wait_for(lambda: "\neventstore_cluster_standby_loss_seconds 0.0\n" in curl(f"http://{NET}.14:9400/metrics")[1], 60)
 
 
-def test_the_backup_of_a_replica_takes_the_voters_back_to_a_time(site: Site) -> None:
+def test_the_backup_of_a_replica_takes_the_voters_back_to_a_time(site: DefaultSite) -> None:
     events = [write(site), write(site)]
     assert "node4/database: backup up to position" in site.done("playbooks/backup.yml", "--limit", "node4")
     (site.folder / "going-back").mkdir()  # for the export
     time = export_times(site, "--limit", "node4")[events[1]]
     site.done("playbooks/restore.yml", "-e", f"restore_until={time}", "-e", "stop_cluster=cluster1")
-    wait_for(lambda: has_full_cluster(NET))
+    wait_for(site.has_leader)
     events.append(write(site))
-    wait_for(lambda: events[2] in stored(f"{NET}.14:2113"))
+    wait_for(lambda: events[2] in site.stored(f"{NET}.14:2113"))
     for address in (site.master(), f"{NET}.14:2113"):
-        assert [event in stored(address) for event in events] == [True, False, True]
+        assert [event in site.stored(address) for event in events] == [True, False, True]
 
 
-def test_after_the_loss_of_the_voters_each_playbook_names_promote(site: Site) -> None:
+def test_after_the_loss_of_the_voters_each_playbook_names_promote(site: DefaultSite) -> None:
     lose_power(site, *HOSTS)
-    wait_for(lambda: "readonlyleaderless" in curl(f"http://{NET}.14:2113/info")[1].lower())
+    wait_for(lambda: site.ask_state(f"{NET}.14:2113") == "readonlyleaderless")
     closed = {"ansible_connection": "ssh", "ansible_host": f"{NET}.11", "ansible_port": 9}
     away = site.folder / "away.yml"
     away.write_text(json.dumps({"all": {"hosts": dict.fromkeys(HOSTS, closed)}}))

@@ -7,7 +7,6 @@ they start and end with options as real ones do, and know nothing of indexes and
 
 from __future__ import annotations
 
-import json
 import pathlib
 import zipfile
 
@@ -16,8 +15,8 @@ import yaml
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from tests.doubles.repositories import Apt
-from tests.support.lab_site import Site, changed, curl, has_full_cluster, wait_for
-from tests.support.watcher import Watcher, Writer
+from tests.support.default_site import DefaultSite
+from tests.support.lab_site import changed, wait_for
 
 NET = "127.0.97"
 HOSTS = ("node1", "node2", "node3")
@@ -31,7 +30,7 @@ NEW_NAMES = {"ReplicationIp", "NodeIp", "ReplicationPort", "NodePort", "Replicat
 pytestmark = pytest.mark.slow
 
 
-def publish(site: Site, repository: Apt, version: str) -> None:
+def publish(site: DefaultSite, repository: Apt, version: str) -> None:
     """Put the lab's archive of a version into the repository, as the vendor's packages have the server."""
     site.build(version)
     with zipfile.ZipFile(site.lab / f"EventStore-Lab-v{version}.zip") as archive:
@@ -45,13 +44,12 @@ def site(tmp_path_factory: pytest.TempPathFactory):
         pytest.skip("programs that make a repository are missing")
     folder = tmp_path_factory.mktemp("from-22")
     repository = Apt(folder)
-    made = Site(
+    made = DefaultSite(
         folder,
         NET,
         eventstore_archive="package",
         eventstore_archive_checksum=None,
         eventstore_version=VERSIONS[0],
-        eventstore_tls="insecure",
         eventstore_discovery="seeds",
         eventstore_database_options=OPTIONS,
         eventstore_nameservers=None,
@@ -68,20 +66,19 @@ def site(tmp_path_factory: pytest.TempPathFactory):
         made.remove()
 
 
-def upgrade(site: Site, version: str, *arguments: str):
+def upgrade(site: DefaultSite, version: str, *arguments: str):
     return site.play("playbooks/rolling_upgrade.yml", "-e", f"eventstore_version={version}", *arguments)
 
 
-def running() -> dict[str, str]:
-    said = (curl(f"http://{address}/info") for address in NODES)
-    return {host: ".".join(json.loads(body)["esVersion"].split(".")[:3]) for host, (_status, body) in zip(HOSTS, said)}
+def running(site: DefaultSite) -> set[str]:
+    return {".".join(site.ask_info(address)["esVersion"].split(".")[:3]) for address in NODES}
 
 
-def config(site: Site, host: str) -> pathlib.Path:
+def config(site: DefaultSite, host: str) -> pathlib.Path:
     return site.lab / host / "config/database.yaml"
 
 
-def names(site: Site, host: str) -> set[str]:
+def names(site: DefaultSite, host: str) -> set[str]:
     return (OLD_NAMES | NEW_NAMES) & yaml.safe_load(config(site, host).read_text()).keys()
 
 
@@ -89,35 +86,33 @@ def text(output: str) -> str:
     return " ".join(output.split())
 
 
-def test_the_plan_shows_each_new_name_and_changes_nothing(site: Site) -> None:
+def test_the_plan_shows_each_new_name_and_changes_nothing(site: DefaultSite) -> None:
     done = upgrade(site, "23.10.6", "--check", "--diff")
     assert done.returncode == 0, done.stdout + done.stderr
     for line in ("-IntIp: 127.0.97.11", "+ReplicationIp: 127.0.97.11", "-PrepareCount: 2", "-HttpPort: 2113"):
         assert f"\n{line}\n" in done.stdout
     assert "IntTcpHeartbeatTimeout is written as ReplicationHeartbeatTimeout" in text(done.stdout)
     assert names(site, "node1") == OLD_NAMES
-    assert set(running().values()) == {"22.10.5"}
+    assert running(site) == {"22.10.5"}
 
 
-def test_from_22_10_to_26_1_with_a_machine_that_fails_and_goes_back(site: Site) -> None:
+def test_from_22_10_to_26_1_with_a_machine_that_fails_and_goes_back(site: DefaultSite) -> None:
     before = {host: config(site, host).read_bytes() for host in HOSTS}
-    with Watcher(NODES) as watcher, Writer(NODES) as writer:
+    with site.make_watcher() as watcher, site.make_writer() as writer:
         for host in HOSTS:
             (site.lab / host / "data/lab-refuses").write_text("23.10.6")
         failed = upgrade(site, "23.10.6")
         assert failed.returncode != 0
         assert "23.10.6 failed:" in text(failed.stdout), failed.stdout
-        wait_for(lambda: has_full_cluster(NET))
+        wait_for(site.has_leader)
         assert len({address for address, _from, _to in watcher.outages}) == 1
-        assert set(running().values()) == {"22.10.5"}
+        assert running(site) == {"22.10.5"}
         assert {host: config(site, host).read_bytes() for host in HOSTS} == before
         for host in HOSTS:
             (site.lab / host / "data/lab-refuses").unlink()
 
         for version in VERSIONS[1:]:
-            leader = next(
-                host for host, address in zip(HOSTS, NODES) if '"leader"' in curl(f"http://{address}/info")[1]
-            )
+            leader = site.master()
             watcher.outages.clear()
             done = upgrade(site, version)
             if version != "23.10.6":  # there is a door, and it is not passed without a word
@@ -126,8 +121,8 @@ def test_from_22_10_to_26_1_with_a_machine_that_fails_and_goes_back(site: Site) 
                 assert f"-e upgrade_accept={version}" in done.stdout
                 done = upgrade(site, version, "-e", f"upgrade_accept={version}")
             assert done.returncode == 0, done.stdout + done.stderr
-            assert HOSTS[NODES.index(watcher.outages[-1][0])] == leader
-            assert set(running().values()) == {version}
+            assert watcher.outages[-1][0] == leader
+            assert running(site) == {version}
             assert [names(site, host) for host in HOSTS] == [NEW_NAMES] * 3
     assert watcher.worst == 1, watcher.worst_nodes
     assert len(writer.acknowledged) > 50
@@ -136,7 +131,7 @@ def test_from_22_10_to_26_1_with_a_machine_that_fails_and_goes_back(site: Site) 
     print(f"longest gap between acknowledged appends {writer.longest_gap_s:.1f} s")
 
 
-def test_again_changes_nothing(site: Site) -> None:
+def test_again_changes_nothing(site: DefaultSite) -> None:
     for playbook in ("site.yml", "playbooks/rolling_upgrade.yml"):
         done = site.play(playbook, "-e", "eventstore_version=26.1.0")
         assert done.returncode == 0, done.stdout + done.stderr

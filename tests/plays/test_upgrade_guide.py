@@ -17,7 +17,8 @@ import yaml
 from lab.node.modern.projections import FAULTS
 from tests.support import releases
 from tests.support.advice import read_advice
-from tests.support.lab_site import HOSTS, ROOT, Site, append, changed, curl, kill_controller, lose_power, stored
+from tests.support.default_site import DefaultSite
+from tests.support.lab_site import HOSTS, ROOT, changed, kill_controller, lose_power
 
 OLD, NEW = "24.10.14", "26.0.4"
 UPGRADE, ACCEPT = "playbooks/rolling_upgrade.yml", ("-e", f"upgrade_accept={NEW}")
@@ -26,26 +27,24 @@ WALK = GUIDE[GUIDE.index("\nRolling upgrade\n") : GUIDE.index("\nFull stop upgra
 COMMANDS = re.findall(r"\$ ansible-playbook (.*)", WALK)
 BACK_UP, CLONE, STATUS, DRY_RUN, PAUSE, FINISH, GO_BACK, TRY_RESTORE, STOP, RESTORE = COMMANDS
 PASSWORD = "of-the-test"  # noqa: S105
-LOGIN = ("-k", "-u", f"admin:{PASSWORD}")
 
 # The decisions: unit/plugin_utils/steps/test_upgrade_runs.py
 pytestmark = pytest.mark.slow
-Deploy = t.Callable[..., Site]
+Deploy = t.Callable[..., DefaultSite]
 
 
 @pytest.fixture
 def deploy(tmp_path: Path) -> t.Iterator[Deploy]:
-    sites: list[Site] = []
+    sites: list[DefaultSite] = []
 
-    def make(name: str, version: str, size: int, **more: object) -> Site:
+    def make(name: str, version: str, size: int, **more: object) -> DefaultSite:
         (tmp_path / name).mkdir()
-        site = Site(
+        site = DefaultSite(
             tmp_path / name,
             f"127.0.{197 + len(sites)}",
-            family="24.10",
             eventstore_version=version,
             eventstore_cluster_name=name,
-            eventstore_admin_password=PASSWORD,
+            eventstore_discovery="seeds",
             eventstore_database_options={
                 "EnableAtomPubOverHttp": True,
                 "RunProjections": "All",
@@ -68,7 +67,7 @@ def deploy(tmp_path: Path) -> t.Iterator[Deploy]:
         site.remove()
 
 
-def run(site: Site, command: str, backup: str = "") -> str:
+def run(site: DefaultSite, command: str, backup: str = "") -> str:
     command = command.replace("fetch=backups", f"fetch={site.folder.parent}/fetched")  # which both clusters share
     playbook, _flag, _inventory, *arguments = shlex.split(command.replace("NAME", backup))
     done = site.play(f"playbooks/{playbook.rpartition('.')[2]}.yml", *arguments)
@@ -77,21 +76,19 @@ def run(site: Site, command: str, backup: str = "") -> str:
     return done.stdout
 
 
-def ask(site: Site) -> list[tuple[str, str]]:
-    answers = [
-        json.loads(body) for status, body in (curl(f"https://{node}/info", "-k") for node in site.nodes) if status
-    ]
+def ask(site: DefaultSite) -> list[tuple[str, str]]:
+    answers = filter(None, map(site.ask_info, site.nodes))
     return sorted((info["esVersion"][:2], info["state"]) for info in answers)
 
 
-def write(site: Site) -> str:
+def write(site: DefaultSite) -> str:
     event = str(uuid.uuid4())
-    assert any(append(node, event, *LOGIN, scheme="https") == 201 for node in site.nodes)
+    assert any(site.append(node, event) == 201 for node in site.nodes)
     return event
 
 
-def has(site: Site, event: str) -> bool:
-    return event in stored(site.nodes[0], *LOGIN, scheme="https")
+def has(site: DefaultSite, event: str) -> bool:
+    return event in site.stored(site.nodes[0])
 
 
 def test_the_guide(deploy: Deploy) -> None:
@@ -116,8 +113,8 @@ def test_the_guide(deploy: Deploy) -> None:
     run(site, RESTORE, backup)
     assert ({version for version, _state in ask(site)}, has(site, first), has(site, second)) == ({"24"}, True, False)
 
-    staging = deploy("staging", NEW, 1, eventstore_clone_of="orders")
-    (staging.folder / "orders.vault.yml").write_text(f"clone_password: {PASSWORD}\n")
+    staging = deploy("staging", NEW, 1, eventstore_clone_of="orders", eventstore_admin_password=PASSWORD)
+    (staging.folder / "orders.vault.yml").write_text(f"clone_password: {site.login.password}\n")
     run(staging, CLONE, backup)
     run(staging, STATUS)
     assert has(staging, first)
@@ -146,7 +143,7 @@ def test_a_run_that_is_killed_at_each_step_is_finished_by_the_next(deploy: Deplo
     assert has(site, event)
 
 
-def upgrade_one_host_with(release: str, site: Site, folder: Path) -> None:
+def upgrade_one_host_with(release: str, site: DefaultSite, folder: Path) -> None:
     """Run the playbook of an earlier release, with a hook that fails before the second host."""
     collection = folder / "ansible_collections/eventstore/cluster"
     releases.write_collection(release, folder)
@@ -163,7 +160,9 @@ def upgrade_one_host_with(release: str, site: Site, folder: Path) -> None:
 
 
 def test_an_upgrade_that_2_6_0_began_goes_back_or_finishes_after_outages(deploy: Deploy, tmp_path: Path) -> None:
-    site = deploy("orders", OLD, 3)
+    # That release knows no generated secrets. The lab makes a CA on the controller for a family.
+    site = deploy("orders", OLD, 3, family="24.10", eventstore_admin_password=PASSWORD)
+    site.login = site.login._replace(ca_file=site.lab / "certificates/ca/ca.crt")
     site.change(eventstore_version=NEW)
     event = write(site)
     upgrade_one_host_with("2.6.0", site, tmp_path / "back")

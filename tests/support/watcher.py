@@ -9,7 +9,6 @@ python -m tests.support.watcher watched.json --append --ca certificates/ca 192.1
 from __future__ import annotations
 
 import argparse
-import base64
 import contextlib
 import http.client
 import json
@@ -21,10 +20,12 @@ import typing as t
 import uuid
 from pathlib import Path
 
+from tests.support.logins import Login
+
 SAMPLE_S = 0.05
 CONNECTION_LIFE_S = 1.0
 PAGE = 500  # events
-_ADMIN = {"Authorization": f"Basic {base64.b64encode(b'admin:changeit').decode()}"}
+_ADMIN = Login(password="changeit")  # noqa: S106 -- the default of every server
 IN_SYNC = ("master", "slave", "leader", "follower")
 
 
@@ -131,15 +132,22 @@ def _state(address: str, client: _Client) -> str | None:
 class Writer:
     """Appends all the time, to one node after the other, and keeps what was acknowledged and what was not.
 
-    ``tls``: for nodes with certificates. Nodes that want a user get admin with the password of every new cluster.
+    ``tls``: for nodes with certificates. Without a ``login``, nodes that want a user get admin's default password.
     """
 
-    def __init__(self, addresses: t.Sequence[str], tls: ssl.SSLContext | None = None, pause_s: float = 0.02) -> None:
+    def __init__(
+        self,
+        addresses: t.Sequence[str],
+        tls: ssl.SSLContext | None = None,
+        pause_s: float = 0.02,
+        login: Login | None = None,
+    ) -> None:
         self._client = _Client(addresses, tls, 5)
         self._addresses = list(addresses)
         self._pause_s = pause_s
         self._tls = tls
-        self._user = _ADMIN if tls else {}
+        self._login = login or _ADMIN
+        self._user = self._login.headers if tls or login else {}
         self._over = threading.Event()
         self._thread = threading.Thread(target=self._write, daemon=True)
         self.acknowledged: list[str] = []
@@ -193,7 +201,7 @@ class Writer:
         try:
             status, _answer = self._client.request(address, "POST", "/streams/watched", body=body, headers=headers)
             if status == 401:  # from 5.0.2 on
-                self._user = _ADMIN
+                self._user = self._login.headers
             return status == 201
         except (OSError, http.client.HTTPException):
             return False

@@ -31,6 +31,7 @@ from tests.doubles.hosts.company import (
     on,
     run,
 )
+from tests.support.logins import Login
 from tests.support.watcher import Writer, trusting
 
 ADMIN_PASSWORD = "example-admin-password"  # noqa: S105 (as in the vault of examples/production)
@@ -64,9 +65,7 @@ def is_whole() -> bool:
 @contextlib.contextmanager
 def writing(trust: ssl.SSLContext, password: str) -> t.Iterator[Writer]:
     """Afterwards every node has every acknowledged event."""
-    writer = Writer(NODES, trust)
-    writer._user = {"Authorization": f"Basic {base64.b64encode(f'admin:{password}'.encode()).decode()}"}
-    with writer:
+    with Writer(NODES, trust, login=Login(password=password)) as writer:
         until("a write is acknowledged", lambda: writer.acknowledged)
         yield writer
     until("no event is lost", lambda: not any(map(writer.lost, NODES)))
