@@ -2,6 +2,8 @@
 ---
 eventstore:
   vars:
+    eventstore_admin_password: "" # this scenario has the real defaults
+    eventstore_default_acl: {}
     eventstore_version: 4.0.3
     eventstore_cluster_dns: cluster1.eventstore.local
   hosts:

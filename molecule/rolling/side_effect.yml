@@ -13,6 +13,7 @@
       ansible-playbook --inventory={{ rolling_project }}/molecule/shared/inventory.yml --inventory={{ rolling_scenario }}/inventory.yml
       --inventory={{ rolling_scenario }}/next.yml
     rolling_upgrade: "{{ rolling_play }} {{ rolling_project }}/playbooks/rolling_upgrade.yml -e upgrade_accept=4.1.4"
+    rolling_client: python3 -m tests.support.writer --login /run/lab-hosts/login.json
     rolling_log: /run/lab-hosts/acknowledged.txt
     rolling_watched: /run/lab-hosts/watched.json
     rolling_nodes: 192.168.1.11:2113 192.168.1.12:2113 192.168.1.13:2113
@@ -23,6 +24,11 @@
       ansible.builtin.command: >-
         {{ ansible_playbook_python }} {{ rolling_project }}/lab/build --version=4.1.4 --output=/run/lab-hosts/archive --python=/usr/bin/python3
       changed_when: true
+
+    - name: Get the generated login
+      ansible.builtin.import_tasks: ../shared/login.yml
+      vars:
+        login_play: "ansible-playbook --inventory={{ rolling_project }}/molecule/shared/inventory.yml --inventory={{ rolling_scenario }}/inventory.yml"
 
     - name: Plan the cluster
       ansible.builtin.set_fact:
@@ -40,7 +46,7 @@
 
     - name: Append events, and watch every node, all the time
       ansible.builtin.shell: |
-        python3 -m tests.support.writer append {{ rolling_log }} {{ rolling_nodes }} </dev/null >/dev/null 2>&1 &
+        {{ rolling_client }} append {{ rolling_log }} {{ rolling_nodes }} </dev/null >/dev/null 2>&1 &
         echo $!
         python3 -m tests.support.watcher {{ rolling_watched }} {{ rolling_nodes }} </dev/null >/dev/null 2>&1 &
         echo $!
@@ -165,7 +171,7 @@
       failed_when: rolling_seen.rc != 0 or (rolling_seen.stdout | from_json).worst != 1
 
     - name: Nothing that was acknowledged is lost, on any node
-      ansible.builtin.command: python3 -m tests.support.writer check {{ rolling_log }} {{ rolling_nodes }}
+      ansible.builtin.command: "{{ rolling_client }} check {{ rolling_log }} {{ rolling_nodes }}"
       changed_when: false
       register: rolling_check
       until: rolling_check is succeeded  # the last event reaches the followers a moment after it was acknowledged

@@ -2,6 +2,8 @@
 ---
 eventstore:
   vars:
+    eventstore_admin_password: "" # this scenario has the real defaults
+    eventstore_default_acl: {}
     eventstore_version: 4.1.4
     eventstore_discovery: seeds
     eventstore_backup_schedule: "*-02-29 03:00" # each timer knows the machines that have one

@@ -11,12 +11,18 @@
     scale_scenario: "{{ lookup('ansible.builtin.env', 'MOLECULE_SCENARIO_DIRECTORY') }}"
     scale_play: >-
       ansible-playbook --inventory={{ scale_project }}/molecule/shared/inventory.yml --inventory={{ scale_scenario }}/inventory.yml
+    scale_client: python3 -m tests.support.writer --login /run/lab-hosts/login.json
     scale_log: /run/lab-hosts/acknowledged.txt
     scale_nodes: 192.168.1.11:2113 192.168.1.12:2113 192.168.1.13:2113
   tasks:
+    - name: Get the generated login
+      ansible.builtin.import_tasks: ../shared/login.yml
+      vars:
+        login_play: "{{ scale_play }}"
+
     - name: Append events all the time
       ansible.builtin.shell: |
-        python3 -m tests.support.writer append {{ scale_log }} {{ scale_nodes }} </dev/null >/dev/null 2>&1 &
+        {{ scale_client }} append {{ scale_log }} {{ scale_nodes }} </dev/null >/dev/null 2>&1 &
         echo $!
       changed_when: true
       register: scale_writer
@@ -64,7 +70,7 @@
       changed_when: true
 
     - name: Nothing that was acknowledged is lost, on any node
-      ansible.builtin.command: python3 -m tests.support.writer check {{ scale_log }} {{ scale_nodes }}
+      ansible.builtin.command: "{{ scale_client }} check {{ scale_log }} {{ scale_nodes }}"
       changed_when: false
       register: scale_check
       until: scale_check is succeeded # the last event reaches the followers a moment after it was acknowledged

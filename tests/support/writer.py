@@ -17,19 +17,24 @@ import typing as t
 import uuid
 from pathlib import Path
 
+from tests.support.logins import Login, load_login
+
 STREAM = "/streams/writer"
 EVENTS = "application/vnd.eventstore.events+json"
 # Without Accept, a real node of 3.4.0 answers a read with 406.
 HEADERS = {"Content-Type": EVENTS, "Accept": "application/json", "Connection": "close"}
 TIMEOUT_S = 5.0
 PAGE = 500
+ANONYMOUS = Login()
 
 
-def request(node: str, method: str, path: str, body: str | None = None) -> tuple[int, bytes]:
+def request(node: str, method: str, path: str, body: str | None = None, login: Login = ANONYMOUS) -> tuple[int, bytes]:
     """Status and body; status 0 where no answer came."""
     connection = http.client.HTTPConnection(node, timeout=TIMEOUT_S)
+    if login.ca_file:
+        connection = http.client.HTTPSConnection(node, timeout=TIMEOUT_S, context=login.load_trust())
     try:
-        connection.request(method, path, body, HEADERS)
+        connection.request(method, path, body, {**HEADERS, **login.headers})
         response = connection.getresponse()
         return response.status, response.read()
     except (OSError, http.client.HTTPException):
@@ -38,7 +43,7 @@ def request(node: str, method: str, path: str, body: str | None = None) -> tuple
         connection.close()
 
 
-def append(log: t.TextIO, nodes: t.Sequence[str], stopped: t.Callable[[], bool]) -> None:
+def append(log: t.TextIO, nodes: t.Sequence[str], stopped: t.Callable[[], bool], login: Login = ANONYMOUS) -> None:
     """Write a line with time and id for each acknowledged event. What is not acknowledged is sent again with its id."""
     attempt = 0
     while not stopped():
@@ -46,7 +51,7 @@ def append(log: t.TextIO, nodes: t.Sequence[str], stopped: t.Callable[[], bool])
         body = json.dumps([{"eventId": event, "eventType": "written", "data": {}}])
         while not stopped():
             attempt += 1
-            if request(nodes[attempt % len(nodes)], "POST", STREAM, body)[0] == 201:
+            if request(nodes[attempt % len(nodes)], "POST", STREAM, body, login)[0] == 201:
                 log.write(f"{time.time():.3f} {event}\n")
                 log.flush()
                 break
@@ -54,25 +59,25 @@ def append(log: t.TextIO, nodes: t.Sequence[str], stopped: t.Callable[[], bool])
         time.sleep(0.02)
 
 
-def read(node: str) -> list[str]:
+def read(node: str, login: Login = ANONYMOUS) -> list[str]:
     """The ids of all events that a node has."""
     events: list[str] = []
     while True:
-        status, body = request(node, "GET", f"{STREAM}/{len(events)}/forward/{PAGE}?embed=body")
+        status, body = request(node, "GET", f"{STREAM}/{len(events)}/forward/{PAGE}?embed=body", login=login)
         if status != 200:
-            raise OSError(f"http://{node}{STREAM} answered {status or 'nothing'} in place of 200")
+            raise OSError(f"{login.scheme}://{node}{STREAM} answered {status or 'nothing'} in place of 200")
         page = [event["eventId"] for event in reversed(json.loads(body)["entries"])]  # the newest is first
         if not page:
             return events
         events += page
 
 
-def check(log: Path, nodes: t.Sequence[str]) -> list[str]:
+def check(log: Path, nodes: t.Sequence[str], login: Login = ANONYMOUS) -> list[str]:
     """What is wrong: acknowledged events that a node lacks or has twice."""
     acknowledged = [line.split()[1] for line in log.read_text(encoding="ascii").splitlines()]
     wrong = []
     for node in nodes:
-        events = read(node)
+        events = read(node, login)
         lost = set(acknowledged) - set(events)
         wrong += [f"{node} has lost {event}, which was acknowledged" for event in sorted(lost)]
         if len(events) != len(set(events)):
@@ -85,14 +90,15 @@ def main() -> int:
     parser.add_argument("command", choices=("append", "check"))
     parser.add_argument("log", type=Path)
     parser.add_argument("nodes", nargs="+", metavar="IP:PORT")
+    parser.add_argument("--login", type=load_login, default=ANONYMOUS, help="a file of tests.support.logins")
     options = parser.parse_args()
     if options.command == "append":
         stop: list[int] = []
         signal.signal(signal.SIGTERM, lambda number, _frame: stop.append(number))
         with options.log.open("a", encoding="ascii") as log:
-            append(log, options.nodes, lambda: bool(stop))
+            append(log, options.nodes, lambda: bool(stop), options.login)
         return 0
-    wrong = check(options.log, options.nodes)
+    wrong = check(options.log, options.nodes, options.login)
     print(*wrong, sep="\n", end="\n" if wrong else "")
     print(f"{len(options.log.read_text(encoding='ascii').splitlines())} acknowledged, {len(wrong)} problems")
     return 1 if wrong else 0
