@@ -12,7 +12,8 @@ import pytest
 
 from scripts.test import MIDDLE_CORE
 from tests.integration.admin.test_users import playbook
-from tests.support.lab_site import BIN, ROOT
+from tests.support.ansible_runs import BIN
+from tests.support.lab_site import ROOT
 
 
 def play_site(folder: Path, python: str, programs: Path = BIN) -> str:

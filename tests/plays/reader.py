@@ -11,7 +11,6 @@ import subprocess
 import textwrap
 import typing as t
 
-from tests.doubles.callback_plugins.played import record_playbooks
 from tests.doubles.hosts.company import ADDRESSES, DOMAIN, HOME, JUMP, OPERATOR, ROOT, SUDO_PASSWORD, Company
 
 PASSWORDS = {"admin": "secret-of-admin", "ops": "secret-of-ops", "shop": "secret-of-the-shop"}
@@ -128,7 +127,6 @@ class Reader:
         Any warning of Ansible is a failure, unless it has the words of an entry of ``warns``.
         """
         print(f"$ {command}", flush=True)
-        record_playbooks(command)
         keyboard, terminal = pty.openpty()
         output = b""
         with subprocess.Popen(

@@ -5,11 +5,9 @@ from __future__ import annotations
 
 import contextlib
 import json
-import os
 import re
 import shlex
 import shutil
-import subprocess
 import typing as t
 import uuid
 from pathlib import Path
@@ -19,7 +17,8 @@ import pytest
 import yaml
 
 from tests.plays.migration import provide_group
-from tests.support.lab_site import ANSIBLE_COMPLAINS, BIN, PLUGINS, ROOT, append, changed, curl
+from tests.support.ansible_runs import ANSIBLE_COMPLAINS, run_ansible
+from tests.support.lab_site import ROOT, append, changed, curl
 
 TLS = "26.0.4"
 ROLES = """
@@ -52,10 +51,7 @@ class Project:
 
     def run(self, program: str, *arguments: str, fails: bool = False) -> str:
         (self.folder / "hosts.yml").write_text(yaml.safe_dump(self.groups))
-        own = {"ANSIBLE_CONFIG": str(ROOT / "ansible.cfg"), "ANSIBLE_HOME": str(self.folder / "home")}
-        environment = {**os.environ, **own, "ANSIBLE_NOCOLOR": "1", "ANSIBLE_CALLBACK_PLUGINS": str(PLUGINS)}
-        command = [str(BIN / program), *arguments]
-        done = subprocess.run(command, cwd=self.folder, env=environment, capture_output=True, text=True, check=False)
+        done = run_ansible(program, *arguments, cwd=self.folder, home=self.folder / "home", timeout=None)
         said = done.stdout + done.stderr
         assert bool(done.returncode) == fails, said
         assert not ANSIBLE_COMPLAINS.search(said), said

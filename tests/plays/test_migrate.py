@@ -3,15 +3,14 @@
 
 from __future__ import annotations
 
-import os
-import subprocess
 import uuid
 from pathlib import Path
 
 import yaml
 
 from tests.plays.migration import provide_group
-from tests.support.lab_site import ANSIBLE_COMPLAINS, BIN, PLUGINS, ROOT, append, curl, stored
+from tests.support.ansible_runs import run_playbook
+from tests.support.lab_site import ROOT, append, curl, stored
 
 OLD_NODES = [f"127.1.92.2{number}" for number in (1, 2, 3)]
 OLD, NEW = OLD_NODES[0], "127.1.92.11"
@@ -20,20 +19,12 @@ OLD_PASSWORD = "of-the-old-admin"  # noqa: S105
 
 def test_a_cluster_migrates_with_its_events_and_returns(tmp_path: Path) -> None:
     def play(playbook: str, group: str, *options: str, fails: bool = False) -> str:
-        command = [str(BIN / "ansible-playbook"), str(ROOT / f"playbooks/{playbook}.yml"), "-i", "hosts.yml", "-v"]
+        given = [ROOT / f"playbooks/{playbook}.yml", "-i", "hosts.yml", "-v"]
         for option in (f"eventstore_inventory_group={group}", *options):
-            command += ["-e", option]
-        settings = {
-            "CONFIG": ROOT / "ansible.cfg",
-            "HOME": tmp_path / "home",
-            "CALLBACK_PLUGINS": PLUGINS,
-            "NOCOLOR": 1,
-        }
-        environment = {**os.environ, **{f"ANSIBLE_{name}": str(value) for name, value in settings.items()}}
-        done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, check=False)
+            given += ["-e", option]
+        done = run_playbook(*given, cwd=tmp_path, home=tmp_path / "home", timeout=None)
         said = done.stdout + done.stderr
         assert bool(done.returncode) == fails, said
-        assert not ANSIBLE_COMPLAINS.search(said), said
         assert OLD_PASSWORD not in said
         return said
 

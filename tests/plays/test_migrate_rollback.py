@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import contextlib
-import os
 import socket
 import subprocess
 import uuid
@@ -14,7 +13,8 @@ import pytest
 import yaml
 
 from tests.plays.migration import provide_group
-from tests.support.lab_site import ANSIBLE_COMPLAINS, BIN, ROOT, append, curl, stored
+from tests.support.ansible_runs import ANSIBLE_COMPLAINS, start_ansible
+from tests.support.lab_site import ROOT, append, curl, stored
 
 pytestmark = pytest.mark.slow
 
@@ -24,16 +24,13 @@ OLD, NEW = "127.1.92.41", "127.1.92.31"
 def test_a_failed_switch_and_a_failed_return_are_rolled_back(tmp_path: Path) -> None:
     def play(playbook: str, group: str, *options: str, blocked: str = "") -> str:
         """Run a playbook. Take the port of the node at ``blocked`` when the checks have passed."""
-        command = [str(BIN / "ansible-playbook"), str(ROOT / f"playbooks/{playbook}.yml"), "-i", "hosts.yml"]
+        given, said = [ROOT / f"playbooks/{playbook}.yml", "-i", "hosts.yml"], ""
         for option in (f"eventstore_inventory_group={group}", *options):
-            command += ["-e", option]
-        settings = {"ANSIBLE_CONFIG": str(ROOT / "ansible.cfg"), "ANSIBLE_HOME": str(tmp_path / "home")}
-        environment, said = {**os.environ, **settings, "PYTHONUNBUFFERED": "1"}, ""
+            given += ["-e", option]
+        how = {"cwd": tmp_path, "home": tmp_path / "home", "environment": {"PYTHONUNBUFFERED": 1}}
         with (
             contextlib.ExitStack() as ports,
-            subprocess.Popen(
-                command, cwd=tmp_path, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
-            ) as run,
+            start_ansible("ansible-playbook", *given, **how, stderr=subprocess.STDOUT) as run,
         ):
             for line in run.stdout or ():
                 said += line

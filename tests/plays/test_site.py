@@ -15,7 +15,8 @@ import uuid
 import pytest
 import yaml
 
-from tests.support.lab_site import BIN, ROOT, Site, append, changed, curl, has_full_cluster, stored, wait_for
+from tests.support.ansible_runs import BIN, run_playbook
+from tests.support.lab_site import ROOT, Site, append, changed, curl, has_full_cluster, stored, wait_for
 
 NET = "127.0.81"
 HOSTS = ("node1", "node2", "node3")
@@ -295,10 +296,7 @@ def test_a_dns_entry_that_misses_a_machine_and_has_a_stranger_is_refused(refused
 
 
 def test_the_vendor_page_comes_out_to_the_byte(tmp_path: pathlib.Path) -> None:
-    command = [str(BIN / "ansible-playbook"), "playbooks/render.yml", "-i", "examples/vendor-page"]
-    done = subprocess.run(
-        [*command, "-e", f"render_directory={tmp_path}"], cwd=ROOT, capture_output=True, text=True, check=False
-    )
+    done = run_playbook("playbooks/render.yml", "-i", "examples/vendor-page", "-e", f"render_directory={tmp_path}")
     assert done.returncode == 0, done.stdout + done.stderr
     database = rb"""---
 Db: d:\es-data

@@ -6,13 +6,13 @@ from __future__ import annotations
 import json
 import os
 import shutil
-import subprocess
 from pathlib import Path
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import NOTES
-from tests.support.lab_site import BIN, PLUGINS, ROOT, Site, changed
+from tests.support.ansible_runs import WITHOUT_CONFIG, run_playbook
+from tests.support.lab_site import ROOT, Site, changed
 
 STATUS, AGAIN, IDLE = 31, 96, 59  # a roll: test_rolling.py
 
@@ -21,23 +21,9 @@ def play(site: Site, playbook: str, *arguments: str) -> list[str]:
     """The lines of a play that ends well, without a warning; paths as short as those of a real machine."""
     config = site.folder / "ansible.cfg"
     config.touch()
-    done = subprocess.run(
-        [str(BIN / "ansible-playbook"), str(ROOT / f"playbooks/{playbook}.yml"), "-i", str(site.inventory), *arguments],
-        cwd=site.folder,
-        env={
-            **{name: value for name, value in os.environ.items() if not name.startswith("ANSIBLE_")},
-            "ANSIBLE_CALLBACK_PLUGINS": str(PLUGINS),
-            "ANSIBLE_CONFIG": str(config),
-            "ANSIBLE_COLLECTIONS_PATH": str(ROOT / "collections"),
-            "ANSIBLE_HOME": str(site.folder / "controller"),
-            "ANSIBLE_REMOTE_TEMP": str(site.folder / "controller/tmp"),
-            "ANSIBLE_NOCOLOR": "1",
-        },
-        capture_output=True,
-        text=True,
-        check=False,
-        timeout=240,
-    )
+    given = (ROOT / f"playbooks/{playbook}.yml", "-i", site.inventory, *arguments)
+    settings = {**WITHOUT_CONFIG, "ANSIBLE_CONFIG": config}
+    done = run_playbook(*given, cwd=site.folder, home=site.folder / "controller", environment=settings)
     assert done.returncode == 0, done.stdout + done.stderr
     assert "[WARNING]" not in done.stdout + done.stderr
     return done.stdout.rstrip("\n").split("\n")
@@ -91,18 +77,7 @@ def test_a_program_that_reads_json_from_stdout_gets_no_line_beside_it(tmp_path: 
     (tmp_path / "json_at_the_end.py").write_text(JSON_CALLBACK)
     task = {"eventstore.cluster.es_step": {"run": "report.tell", "lines": ["orders: all is well"]}}
     (tmp_path / "play.yml").write_text(json.dumps([{"hosts": "localhost", "gather_facts": False, "tasks": [task]}]))
-    done = subprocess.run(
-        [str(BIN / "ansible-playbook"), "play.yml", "-i", "localhost,"],
-        cwd=tmp_path,
-        env={
-            **os.environ,
-            "ANSIBLE_COLLECTIONS_PATH": str(ROOT / "collections"),
-            "ANSIBLE_CALLBACK_PLUGINS": str(tmp_path),
-            "ANSIBLE_STDOUT_CALLBACK": "json_at_the_end",
-        },
-        capture_output=True,
-        text=True,
-        check=False,
-    )
+    settings = {**WITHOUT_CONFIG, "ANSIBLE_CALLBACK_PLUGINS": tmp_path, "ANSIBLE_STDOUT_CALLBACK": "json_at_the_end"}
+    done = run_playbook("play.yml", "-i", "localhost,", cwd=tmp_path, environment=settings)
     assert json.loads(done.stdout) == {"ok": {"localhost": 1}}, done
     assert "orders: all is well" in done.stderr

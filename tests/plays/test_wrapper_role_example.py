@@ -15,7 +15,8 @@ import psutil
 import pytest
 import yaml
 
-from tests.support.lab_site import ANSIBLE_COMPLAINS, BIN, ROOT, curl
+from tests.support.ansible_runs import ANSIBLE_COMPLAINS, BIN
+from tests.support.lab_site import ROOT, curl
 
 # molecule has Ansible list the settings of all its callbacks, of which two are deprecated.
 UNUSED_CALLBACKS = re.compile(r"\[DEPRECATION WARNING\]: (oneline|tree) has been deprecated")

@@ -18,14 +18,6 @@ EXCEPTIONS = {
     "tests/plays/reader.py": "it types the manual's commands into a terminal, as another user",
     "tests/plays/test_readme.py": "it runs the README's commands as they are printed",
     "tests/unit/plugin_utils/common/test_runs.py": "its processes only look like playbooks",
-    # Not yet converted:
-    "tests/integration/admin/test_users.py": "",
-    "tests/plays/test_migrate.py": "",
-    "tests/plays/test_migrate_rollback.py": "",
-    "tests/plays/test_site.py": "",
-    "tests/plays/test_terminal.py": "",
-    "tests/support/second_site.py": "",
-    "tests/unit/plugin_utils/steps/test_migrate_steps.py": "",
 }
 
 

@@ -11,9 +11,9 @@ import contextlib
 import http.client
 import itertools
 import json
+import os
 import re
 import shutil
-import subprocess
 import sys
 import threading
 import time
@@ -23,6 +23,7 @@ from cryptography import x509
 
 from tests.doubles.hosts.machines import REPOSITORY, STATE, Machine, wait
 from tests.support.advice import read_advice
+from tests.support.ansible_runs import start_ansible
 from tests.support.watcher import PAGE, Writer, trusting
 
 FIRST, SECOND = ("es1", "es2", "es3"), ("es4", "es5", "es6")
@@ -150,8 +151,9 @@ def play(playbook: str, *arguments: str, voters: t.Sequence[str], succeeds: bool
     log = STATE / f"output/{time.strftime('%H%M%S')}-{playbook}"
     began = time.monotonic()
     with log.open("w") as output:
-        streams = {"stdin": subprocess.DEVNULL, "stdout": output, "stderr": output}
-        code = subprocess.call(["ansible-playbook", *command], cwd=STATE, **streams)  # noqa: S607 -- that of .venv
+        settings = {"ANSIBLE_CONFIG": os.environ.get("ANSIBLE_CONFIG")}  # that of molecule
+        how = {"cwd": STATE, "environment": settings, "stdout": output, "stderr": output}
+        code = start_ansible("ansible-playbook", *command, **how).wait()
     print(f"{playbook} {' '.join(arguments)}: exit code {code} after {time.monotonic() - began:.0f} s", flush=True)
     assert succeeds in (None, code == 0), log.read_text()[-6000:]
     return log.read_text()

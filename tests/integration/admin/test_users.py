@@ -4,8 +4,6 @@
 from __future__ import annotations
 
 import json
-import os
-import subprocess
 import typing as t
 from dataclasses import dataclass
 from pathlib import Path
@@ -18,7 +16,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
 from tests.doubles import certificates
 from tests.doubles.admin import Nodes, User
-from tests.support.lab_site import BIN, ROOT, curl
+from tests.support.ansible_runs import BIN, run_ansible
+from tests.support.lab_site import curl
 
 STATES = {"127.0.116.1": "Slave", "127.0.116.2": "Master", "127.0.116.3": "Slave"}
 MODERN = {"127.0.116.1": "Follower", "127.0.116.2": "Leader", "127.0.116.3": "Follower"}
@@ -169,9 +168,8 @@ def playbook(
 ) -> str:
     """The whole output of ansible-playbook, whose end is as expected."""
     (tmp_path / "hosts.yml").write_text(json.dumps(inventory or {"all": {"hosts": {"localhost": {}}}}))
-    environment = {**os.environ, "ANSIBLE_LOCAL_TEMP": str(tmp_path / "tmp"), "ANSIBLE_NOCOLOR": "1"}
-    command = [f"{programs}/ansible-playbook", "-i", str(tmp_path / "hosts.yml"), "-vvv", "--diff", book, *arguments]
-    done = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, timeout=240, check=False)
+    given = ("-i", tmp_path / "hosts.yml", "-vvv", "--diff", book, *arguments)
+    done = run_ansible(programs / "ansible-playbook", *given, home=tmp_path / "home")
     assert (done.returncode != 0) == fails, done.stdout + done.stderr
     return done.stdout + done.stderr
 

@@ -17,9 +17,9 @@ from pathlib import Path
 import yaml
 
 from tests.doubles import certificates, packages
-from tests.doubles.callback_plugins.played import record_playbooks
 from tests.doubles.hosts.company import HERE, ROOT, machine, on
-from tests.support.lab_site import ANSIBLE_COMPLAINS, changed, curl, wait_for
+from tests.support.ansible_runs import ANSIBLE_COMPLAINS, run_ansible
+from tests.support.lab_site import changed, curl, wait_for
 from tests.support.watcher import Watcher, Writer, trusting
 
 PROJECT = Path("/run/project")
@@ -34,7 +34,6 @@ class Cluster:
     """Installs and starts the nodes. ``options`` gives those of a host and its address, beyond the usual ones."""
 
     collections = ROOT / "collections"
-    settings: t.ClassVar[dict[str, str]] = {}  # more environment variables for Ansible
 
     def __init__(self, version: str, options: Options = lambda _host, _ip: {}, *, size: int = 3) -> None:
         self.shape, self.is_legacy = packages.shape(version), version.startswith("5.")
@@ -128,17 +127,12 @@ class Cluster:
             "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
             "HOME": str(PROJECT),
             "LANG": "C.UTF-8",
-            "ANSIBLE_NOCOLOR": "1",
+            "ANSIBLE_CONFIG": None,
             "ANSIBLE_PIPELINING": "1",
             "ANSIBLE_COLLECTIONS_PATH": str(self.collections),
             "ANSIBLE_CONNECTION_PLUGINS": str(HERE / "connection_plugins"),
-            **self.settings,
         }
-        command = [*argv, "-i", "hosts.json"]
-        record_playbooks(" ".join(command))  # Ansible cannot, because it does not inherit this environment
-        done = subprocess.run(
-            command, cwd=PROJECT, env=environment, input="", capture_output=True, text=True, check=False
-        )
+        done = run_ansible(*argv, "-i", "hosts.json", cwd=PROJECT, environment=environment, inherit=False)
         said = done.stdout + done.stderr
         print(said, flush=True)
         assert done.returncode == status, argv

@@ -16,7 +16,7 @@ import yaml
 from tests.doubles import packages
 from tests.doubles.hosts.company import HERE, machine, on
 from tests.integration.hosts.existing_cluster import PROJECT, Cluster
-from tests.support.lab_site import PLUGINS, curl, wait_for
+from tests.support.lab_site import curl, wait_for
 
 OLD, STATION, NEW = "21.10.11", "23.10.8", "26.0.3"
 NEW_HOSTS = {f"node{number}": f"192.168.1.1{number}" for number in (4, 5, 6)}
@@ -26,8 +26,6 @@ CONFIRMED = "stop_cluster=orders"
 
 class OldCluster(Cluster):
     """Installs the nodes without TLS, writes the event ``old``, and takes the cluster over."""
-
-    settings: t.ClassVar = {"ANSIBLE_CALLBACK_PLUGINS": str(PLUGINS)}
 
     def __init__(self, version: str = OLD, size: int = 3) -> None:
         super().__init__(version, size=size)

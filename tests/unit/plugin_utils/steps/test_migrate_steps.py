@@ -4,9 +4,6 @@
 from __future__ import annotations
 
 import json
-import os
-import subprocess
-import sys
 import threading
 import time
 import typing as t
@@ -34,7 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote i
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import migration_hosts
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import lost_hosts, migrate
 from tests.doubles.steps import make_task
-from tests.support.lab_site import ROOT
+from tests.support.ansible_runs import WITHOUT_CONFIG, run_playbook
 from tests.unit.module_utils.recovery.migration.test_migration_checks import make_plan, make_situation
 
 NODE = Node("one/database", "/etc/a.yaml", "/data", "/data/index")
@@ -172,7 +169,6 @@ def test_the_old_group_can_be_named_where_the_playbook_is_imported(tmp_path: Pat
     (tmp_path / "hosts.ini").write_text("[old]\nold1\n[new]\nnew1\n[other]\nother1\n")
     given = {"eventstore_inventory_group": "new", "eventstore_migrate_from": "old"}
     (tmp_path / "own.yml").write_text(json.dumps([{"import_playbook": "eventstore.cluster.migrate", "vars": given}]))
-    command = [sys.executable, "-m", "ansible.cli.playbook", "-i", "hosts.ini", "--list-hosts", "own.yml"]
-    environment = {**os.environ, "ANSIBLE_COLLECTIONS_PATH": str(ROOT / "collections")}
-    done = subprocess.run(command, cwd=tmp_path, env=environment, input="", capture_output=True, text=True, check=True)
+    done = run_playbook("-i", "hosts.ini", "--list-hosts", "own.yml", cwd=tmp_path, environment=WITHOUT_CONFIG)
+    assert done.returncode == 0, done.stdout + done.stderr
     assert sorted(done.stdout.rpartition("):")[2].split()) == ["new1", "old1"]
