@@ -36,6 +36,7 @@ def main() -> int:
 
 def inside() -> int:
     cluster = Cluster(VERSION)
+    cluster.callback_plugins = None  # users do not have the tests' caches
     cluster.start()
     endpoints = [{"host": host, "address": node} for host, node in zip(cluster.hosts, cluster.nodes)]
     spelt_out = cluster.make_task(

@@ -18,7 +18,7 @@ import yaml
 
 from tests.doubles import certificates, packages
 from tests.doubles.hosts.company import HERE, ROOT, machine, on
-from tests.support.ansible_runs import ANSIBLE_COMPLAINS, run_ansible
+from tests.support.ansible_runs import ANSIBLE_COMPLAINS, PLUGINS, run_ansible
 from tests.support.lab_site import changed, curl, wait_for
 from tests.support.watcher import Watcher, Writer, trusting
 
@@ -34,6 +34,7 @@ class Cluster:
     """Installs and starts the nodes. ``options`` gives those of a host and its address, beyond the usual ones."""
 
     collections = ROOT / "collections"
+    callback_plugins: Path | None = PLUGINS
 
     def __init__(self, version: str, options: Options = lambda _host, _ip: {}, *, size: int = 3) -> None:
         self.shape, self.is_legacy = packages.shape(version), version.startswith("5.")
@@ -127,6 +128,7 @@ class Cluster:
             "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
             "HOME": str(PROJECT),
             "LANG": "C.UTF-8",
+            "ANSIBLE_CALLBACK_PLUGINS": self.callback_plugins,
             "ANSIBLE_CONFIG": None,
             "ANSIBLE_PIPELINING": "1",
             "ANSIBLE_COLLECTIONS_PATH": str(self.collections),
