@@ -12,7 +12,8 @@ import yaml
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from tests.plays.conftest import KINDS
 from tests.support.default_site import MODERN, DefaultSite
-from tests.support.lab_site import HOSTS, Site, append, changed, lose_power, stored, wait_for
+from tests.support.lab_site import HOSTS, Site, append, changed, kill_after_a_change, lose_power, stored, wait_for
+from tests.support.slices import mark_slice
 
 NET = "127.0.234"
 SCALE = ("playbooks/scale.yml", "-e", "stop_cluster=cluster1")
@@ -145,12 +146,10 @@ def kill_at_each_change(site: DefaultSite, *, loses_power: bool) -> None:
         names = {path for path in site.lab.glob("node*/config/database.yaml*") if not path.name.endswith("~")}
         return names, read_sizes(site), list_hosts_with_data(site)
 
+    chosen = mark_slice(5)
     for _run in range(40):
-        before = observe()
         with site.start(*SCALE) as play:
-            wait_for(lambda play=play, before=before: play.poll() is not None or observe() != before, 600)
-            is_over = play.poll() is not None
-            play.kill()
+            is_over = not kill_after_a_change(play, observe, chosen)
             printed = play.communicate()[0]
         sizes = read_sizes(site)
         assert 1 not in sizes.values() or len(sizes) < 3, "two nodes could elect a leader beside the single one"

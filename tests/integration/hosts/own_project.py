@@ -8,16 +8,15 @@ import json
 import os
 import re
 import shutil
-import subprocess
 import sys
 import typing as t
 from pathlib import Path
 
 import yaml
 
-from tests.doubles.callback_plugins.played import record_playbooks
 from tests.doubles.hosts.company import HERE, ROOT, machine, on, run
-from tests.support.lab_site import ANSIBLE_COMPLAINS, changed, curl, has_full_cluster
+from tests.support.ansible_runs import ANSIBLE_COMPLAINS, run_ansible
+from tests.support.lab_site import changed, curl, has_full_cluster
 
 JOB = Path("/run/job")  # as AWX lays it out: the inventory is not in the project
 PROJECT, INVENTORY = JOB / "project", JOB / "inventory/hosts.json"
@@ -56,21 +55,20 @@ def build(version: str) -> dict[str, str]:
     return {"eventstore_version": version, "eventstore_archive": archive, "eventstore_archive_checksum": checksum}
 
 
-def execute(*argv: object, status: int = 0) -> str:
+def execute(program: str, *arguments: object, status: int = 0) -> str:
     """Run a program in the project, where it sees only the installed collection, and return its output."""
     environment = {
         "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
         "HOME": str(JOB),
         "LANG": "C.UTF-8",
-        "ANSIBLE_NOCOLOR": "1",
+        "ANSIBLE_CALLBACK_PLUGINS": None,
+        "ANSIBLE_CONFIG": None,
         "ANSIBLE_CONNECTION_PLUGINS": str(HERE / "connection_plugins"),
     }
-    command = list(map(str, argv))
-    record_playbooks(" ".join(command))  # Ansible cannot, because it does not inherit this environment
-    done = subprocess.run(command, cwd=PROJECT, env=environment, input="", capture_output=True, text=True, check=False)
+    done = run_ansible(program, *arguments, cwd=PROJECT, environment=environment, inherit=False)
     said = done.stdout + done.stderr
     print(said, flush=True)
-    assert done.returncode == status, argv
+    assert done.returncode == status, done.args
     assert not ANSIBLE_COMPLAINS.search(said)
     assert ADMIN not in said
     return said

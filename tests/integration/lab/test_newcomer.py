@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from scripts.clean_tree import list_files
-from tests.support.lab_site import BIN, ROOT
+from tests.support.ansible_runs import BIN, ROOT
 
 LAB_FILES = ("Makefile", ".gitignore", "lab/tour", "scripts/stop")
 
