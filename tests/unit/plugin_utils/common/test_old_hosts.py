@@ -53,3 +53,14 @@ def test_windows_variables_are_read_in_any_case() -> None:
         assert host.read_registry(foreign.MACHINE_VARIABLES) == {"EVENTSTORE_DB": "d:", "Path": "c:"}
     of_service = foreign.read_variables({"Environment": "EVENTSTORE_DB=d:"}, {"AppEnvironment": "eventstore_db=e:"})
     assert of_service == {"EVENTSTORE_DB": "e:"}
+
+
+@pytest.mark.parametrize("code", [-9, 137])
+def test_a_module_that_was_killed_says_to_run_the_playbook_again(code: int) -> None:
+    action: t.Any = Action(MagicMock(delegate_to=None), *(MagicMock() for _argument in range(5)))
+    action.variables = {"inventory_hostname": "es1"}
+    failure = {"failed": True, "msg": "Module result deserialization failed", "module_stderr": "", "rc": code}
+    action.execute_module = MagicMock(return_value=failure)
+    message = action.run_module()["msg"]
+    assert message.startswith("es1: the task was killed on its host by SIGKILL")
+    assert "Run the playbook again" in message
