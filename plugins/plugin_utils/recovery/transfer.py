@@ -25,6 +25,7 @@ from ...module_utils.common.errors import CorruptionError, ServiceError, Storage
 from ...module_utils.common.meter import Meter
 from ...module_utils.common.space import format_byte_size
 from ...module_utils.database import backup_manifest, disk, move_aside
+from ...module_utils.host.files import git_ignore
 from ...module_utils.recovery.backup import node_copy, retention, store
 from ...module_utils.recovery.restore.staging import file_checks
 from ...module_utils.recovery.restore.staging.pieces import NO_CRC, Piece
@@ -257,6 +258,7 @@ def fetch(source: Source, directory: str, path: str, keep: int, subject: str) ->
     new = backup_manifest.read(source.read_manifest(directory))
     backups = store.Store(path, new.cluster)
     backups.create()
+    git_ignore.add_directory(backups.path)
     with disk.lock_directory(backups.path, "another backup is being fetched"):
         new.path = backups.path / f"{store.UNFINISHED}fetch"  # whichever backup comes next can use what it has
         new.path.mkdir(0o700, exist_ok=True)

@@ -16,14 +16,14 @@ from ...module_utils.database import gate
 from ...module_utils.database.log import json_export, messages
 from ...module_utils.host import calls
 from ...module_utils.host.coordination import ModuleFailed, Notes
-from ...module_utils.host.files import atomic
+from ...module_utils.host.files import atomic, git_ignore
 from ...module_utils.recovery import inspection
 from ...module_utils.recovery.inspection import Inspected, Located, Page, Request
 from ..common.action import TaskFailure
 from ..common.playbook_options import read_given
 from ..common.remote import notes
 from ..common.terminal import show
-from ..recovery import host_backups, page_log, transfer
+from ..recovery import host_backups, page_log, page_parts, transfer
 
 if t.TYPE_CHECKING:
     from ..common.step import StepResult, Task
@@ -56,6 +56,8 @@ def read(task: Task) -> StepResult:
         if not path or task.is_dry_run:
             _summarize(task, request, None)
             return {"changed": bool(path)}
+        name = git_ignore.escape(Path(path).name)
+        git_ignore.add(Path(path).parent, f"/{name}", f"/.{name}.*.new")  # a killed run leaves the second
         with atomic.staged(path, b"", durable=False) as unfinished:  # it gets its name when it is complete
             with open(unfinished, "wb") as file:
                 export = _Export(file)
@@ -202,8 +204,7 @@ def _summarize(task: Task, request: Request, export: _Export | None) -> None:
         show(line)
     if report := read_given(task.variables, task._templar).read("eventstore_report"):
         html = page_log.render(cluster, place, found, [time for each in located.values() for time in each.backups])
-        atomic.write(host_backups.expand_here(report), html.encode(), mode=0o644, durable=False)
-        show(f"HTML report written to {host_backups.expand_here(report)}")
+        page_parts.write_report(report, html)
     if export and page:
         _finish_export(source, export, page, found["end"])
         if found["generated"] and request.stream is None:

@@ -18,7 +18,7 @@ from ...database import checkpoints, disk, gate
 from ...database.checkpoints import TRUNCATE
 from ...database.move_aside import INDEX
 from ...host import accounts
-from ...host.files import atomic
+from ...host.files import atomic, git_ignore
 from ..backup import node_copy
 
 _OPTION = "export_path"
@@ -105,6 +105,8 @@ class Destination:
     def open(self) -> t.Iterator[None]:
         """Mark the directory as unfinished, and keep other accounts and other exports out of it."""
         make_parents(self.path)
+        if git_ignore.is_in_repository(self.path):
+            git_ignore.add_directory(self.path)
         atomic.make_directory(self.path, 0o700)
         with disk.lock_directory(self.path, "another export is writing there"):
             self._require_free()

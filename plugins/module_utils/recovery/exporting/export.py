@@ -6,16 +6,18 @@ No server can start on the directory before it is complete. The next run resumes
 
 from __future__ import annotations
 
+import typing as t
 from pathlib import Path
 
 from ...common import meter, server_traits
+from ...common.dry_runs import read_only
 from ...common.errors import ConfigError, CorruptionError
 from ...common.space import format_byte_size
 from ...database import disk, gate
 from ...database.file_key import FileKey
 from ...database.move_aside import DB, INDEX
 from ...host.files import atomic, locations
-from ..backup import mounts, node_copy, store
+from ..backup import catalog, mounts, node_copy, store
 from ..restore.choice import losses
 from ..restore.choice.sources import LogQuery
 from ..restore.staging.blueprint import Blueprint
@@ -27,6 +29,13 @@ from .export_source import Chooser, NeedsBackup
 from .stored_copy import StoredCopy
 
 
+class Backups(t.NamedTuple):
+    """The ``directory`` of a cluster's backups on a host, and these as ``catalog.describe`` lists them."""
+
+    directory: str
+    listed: list[dict[str, t.Any]]
+
+
 def run(query: LogQuery, access: Access | None, dest: str, owner: str = "", *, check: bool) -> list[str]:
     """Export the backup or the point of a query into a new or empty directory, and return the lines to print.
 
@@ -34,10 +43,7 @@ def run(query: LogQuery, access: Access | None, dest: str, owner: str = "", *, c
     """
     if not (query.point or query.backup):
         raise ConfigError("expected backup_name, which can be latest, or restore_until", remedies=[LIST_BACKUPS])
-    path = Path(locations.expand(dest))
-    require_apart(path, "export_path", access.location if access else "", str(query.open_store().path))
-    mounts.require_mounted(str(path))
-    target = Destination(path, owner, query.data)
+    target = _check_destination(query, access, dest, owner)
     try:
         with store.leave_unmarked(is_dry_run=check):
             source = Chooser(query._replace(target=query.cluster), access, target, is_dry_run=check).find_source()
@@ -60,6 +66,33 @@ def run(query: LogQuery, access: Access | None, dest: str, owner: str = "", *, c
         f"position {source.files.position}: {format_byte_size(source.files.size)}, owned by {target.describe_owner()}"
     )
     return [*source.lines, outcome]
+
+
+def make_room(query: LogQuery, access: Access | None, dest: str, owner: str, size: int, *, check: bool) -> str:
+    """Begin an export, and return its directory for a backup from elsewhere, which is deleted at the export's end."""
+    target = _check_destination(query, access, dest, owner)
+    if not target.is_begun:
+        target.require_room(2 * size, size, query.data)  # the backup, and its copy
+    if not check:
+        with target.open():
+            store.Store(str(target.work), query.cluster).create()
+    return str(target.work)
+
+
+@read_only
+def list_backups(cluster: str, path: str) -> Backups:
+    """List the backups in a directory of this host."""
+    backups = store.Store(locations.expand(path), cluster)
+    with store.leave_unmarked(is_dry_run=True):
+        return Backups(str(backups.path), catalog.describe(backups))
+
+
+def _check_destination(query: LogQuery, access: Access | None, dest: str, owner: str) -> Destination:
+    """Return the directory of the export, or raise an error if it may not be used."""
+    path = Path(locations.expand(dest))
+    require_apart(path, "export_path", access.location if access else "", str(query.open_store().path))
+    mounts.require_mounted(str(path))
+    return Destination(path, owner, query.data)
 
 
 def _copy_local(files: Blueprint, target: Destination) -> bool:

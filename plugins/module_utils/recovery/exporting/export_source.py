@@ -78,7 +78,7 @@ class Chooser:
         return decision
 
     def _resolve_name(self) -> str:
-        """Return the name that backup_name stands for, and warn if another backup may be newer."""
+        """Return the name that backup_name stands for. The playbook has ruled out a newer backup elsewhere."""
         if self._name:
             return self._name
         places = lookup.Places({_THIS_HOST: catalog.describe(self._open_store(_THIS_HOST))})
@@ -89,10 +89,6 @@ class Chooser:
             where = " and ".join(filter(None, (self._query.path, self._access.location if self._access else "")))
             text = f"there is no backup of {self._query.cluster} with events in {where}"
             raise ServiceError(text, codes=["backup-missing"], remedies=[LIST_BACKUPS])
-        if not stored:
-            self._warnings.append("This is the latest backup on this host. Other hosts were not asked")
-        elif local > stored:
-            self._warn(f"this host has a later backup, {local}")
         for text in lookup.warn_of_failed(name, LogName.find_backup(name), places):
             self._warn(text)
         return name

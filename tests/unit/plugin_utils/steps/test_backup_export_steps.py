@@ -3,15 +3,20 @@
 
 from __future__ import annotations
 
+import contextlib
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import rclone_setup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import LogQuery
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import backup_export
+from tests.doubles import logs
 from tests.doubles.backup_steps import Play, play
+from tests.doubles.database import back_up
 
 __all__ = ["play"]
 REPOSITORY = {"eventstore_backup_repository": "/mnt", "eventstore_backup_encryption": False}
@@ -48,3 +53,33 @@ def test_a_dry_run_ends_where_rclone_is_missing(play: Play) -> None:
     play.hosts, play.call.side_effect = ["es1"], [rclone_setup.Missing()]
     assert backup_export.write(play.make_task(check=True, export_path="/copy", **REPOSITORY)) == {"changed": True}
     assert "rclone would be installed" in play.read_lines()[0]
+
+
+@pytest.mark.parametrize("newest", ["es1", "es2", "controller", "silent"])
+def test_latest_is_the_newest_backup_of_all_hosts(play: Play, tmp_path: Path, monkeypatch, newest: str) -> None:
+    log = logs.Writer(tmp_path / "db", chunk_size=4096)
+    log.elect()
+    for number, place in enumerate(("es1", "es3", newest)):
+        log.write(b"orders", number)
+        back_up(log.close(), tmp_path / place, f"2020010{number + 1}T000000Z", "26.1.0")
+    for host, variables in play.hostvars.items():
+        variables.update(eventstore_backup_dir=str(tmp_path / host), eventstore_backup_fetch=f"{tmp_path}/controller")
+    play.hosts, play.call.side_effect = ["es1"], lambda function, *given, **named: function(*given, **named)
+    monkeypatch.setattr(backup_export.transfer, "Machine", lambda _task: backup_export.transfer.Controller())
+    monkeypatch.setattr(backup_export, "visit_host", lambda *_given: contextlib.nullcontext())
+
+    def call_on(host: str, *call: object) -> object:
+        if (host, newest) == ("es2", "silent"):
+            raise ModuleFailed({"msg": "unreachable"})
+        return play.call(*call)
+
+    task = play.make_task(backup_name="latest", export_path=str(tmp_path / "copy"))
+    task.call_on = mock.Mock(side_effect=call_on)
+    if newest == "silent":
+        with pytest.raises(ServiceError, match="es2 did not answer"):
+            backup_export.write(task)
+        assert not (tmp_path / "copy").exists()
+    else:
+        backup_export.write(task)
+        assert (tmp_path / "copy/writer.chk").read_bytes() == (tmp_path / "db/writer.chk").read_bytes()
+        assert (tmp_path / "copy/truncate.chk").is_file()

@@ -110,7 +110,7 @@ def test_all_pages_of_an_export_cover_the_same_span(host: Host, tmp_path: Path) 
 def test_an_incomplete_or_empty_export_leaves_no_file(host: Host, last: object, reason: str) -> None:
     with pytest.raises((ModuleFailed, EventStoreError), match=reason):
         host.export(make_first(b"", 1), last)
-    assert os.listdir() == []
+    assert os.listdir() == [".gitignore"]
 
 
 def test_an_export_is_on_the_disk_before_it_has_its_name_and_is_never_replaced(host: Host) -> None:
@@ -119,7 +119,8 @@ def test_an_export_is_on_the_disk_before_it_has_its_name_and_is_never_replaced(h
         "os.fsync", lambda descriptor: synced.append((os.fstat(descriptor).st_ino, Path("events").exists()))
     ):
         host.export()
-    assert (synced[0], synced[-1]) == ((os.stat("events").st_ino, False), (os.stat(".").st_ino, True))
+    assert (synced[1], synced[-1]) == ((os.stat("events").st_ino, False), (os.stat(".").st_ino, True))
+    assert "/events" in Path(".gitignore").read_text().splitlines()
     with pytest.raises(EventStoreError, match=r"exists\. Nothing was read"):
         host.run(export="events", stream="a")
 
@@ -141,10 +142,9 @@ def test_only_requested_files_are_written(host: Host, tmp_path: Path) -> None:
     host.run(check=True, export="events", since="0", stream="a")
     assert (os.listdir(), host.shown) == ([], ["orders: /db on es1, stream 'a', since 0"])
     host.run(eventstore_report="log.html")
-    assert (os.listdir(), host.shown) == (
-        ["log.html"],
-        ["orders: /db on es1", f"HTML report written to {tmp_path}/log.html"],
-    )
+    assert (os.listdir(), host.shown) == (["log.html"], ["orders: /db on es1"])
+    assert host.play.read_lines() == [f"HTML report written to {tmp_path}/log.html"]
+    assert os.stat("log.html").st_mode & 0o777 == 0o600
 
 
 @pytest.mark.parametrize("given", [{"backup_name": "latest", "aside": "before-restore-1"}, {"show": "everything"}])
