@@ -21,6 +21,7 @@ lab:
     eventstore_admin_password: changeit
     eventstore_default_acl: "{{ lab_open_acl if eventstore_version | string is version('23.6', '<') and eventstore_tls | default('') != 'insecure' else {} }}"
     lab_open_acl: {user_streams: {read: [$all], write: [$all], delete: [$all], read_metadata: [$all], write_metadata: [$all]}}
+    expose_test_node: true # without root, the node of backup_verify, clone or migrate gets no private network
     lab_directory: "{{ inventory_dir | dirname }}/.lab"
     lab_machine: "{{ lab_directory }}/{{ inventory_hostname }}"
     lab_nameserver: 127.0.0.10:15353

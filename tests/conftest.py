@@ -75,6 +75,16 @@ def _recognize_root() -> t.Iterator[None]:
         yield
 
 
+@pytest.fixture(autouse=os.geteuid() != 0, scope="session")
+def _share_network() -> t.Iterator[None]:
+    """Only root can give a temporary node a private network. The tests of that are skipped for others."""
+    from ansible_collections.eventstore.cluster.plugins.module_utils.host import confinement
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(confinement, "enter_private_network", contextlib.nullcontext)
+        yield
+
+
 class RunModule(t.Protocol):
     def __call__(
         self, name: str, args: dict[str, t.Any], *, check: bool = False, diff: bool = False

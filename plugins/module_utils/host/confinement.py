@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Keeps a temporary server from hurting the services of its host: no network, little memory and the lowest priority."""
+"""Keeps a temporary server and its host apart: a network and an account of its own, and little memory and priority."""
 
 from __future__ import annotations
 
@@ -16,6 +16,9 @@ from pathlib import Path
 from ..common.errors import ServiceError
 
 _CLONE_NEWNET, _SIOCSIFFLAGS, _IFF_UP = 0x40000000, 0x8914, 1
+# For a server whose files belong to root. Debian keeps this number free, and unlike nobody, no service runs under it.
+STRANGER = (65533, 65533)
+_CAP_DAC_READ_SEARCH = 2
 _SYSTEMD = Path("/run/systemd/system")
 
 
@@ -42,8 +45,43 @@ def enter_private_network() -> t.Iterator[None]:
                 raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()), former.name)
 
 
-def build_launcher(owner: tuple[int, int], memory_bytes: int) -> list[str]:
-    """Return the command by which root runs a program as an account. The kernel kills it first if memory runs out.
+def can_pass_on_reading() -> bool:
+    """Tell whether this process has the capability to read all files, which a container can lack."""
+    found = re.search(r"^CapEff:\s+(\w+)", Path("/proc/self/status").read_text("utf-8"), re.MULTILINE)
+    return bool(found and int(found[1], 16) >> _CAP_DAC_READ_SEARCH & 1)
+
+
+def build_account_switch(owner: tuple[int, int], *, reads_all: bool = False) -> list[str]:
+    """Return the command by which root runs a program as an account. With ``reads_all``, it can read what root can."""
+    reading = ["--inh-caps=+dac_read_search", "--ambient-caps=+dac_read_search"] if reads_all else []
+    return ["setpriv", f"--reuid={owner[0]}", f"--regid={owner[1]}", "--clear-groups", *reading]
+
+
+@contextlib.contextmanager
+def lend_to_stranger(directories: t.Sequence[Path]) -> t.Iterator[None]:
+    """Give root's directories and their files to STRANGER, and then take them back."""
+    tops, owner = [directory.resolve() for directory in directories], directories[0].stat()
+
+    def walk() -> t.Iterator[Path]:
+        """Yield everything there, without following a link."""
+        for top in tops:
+            yield top
+            for parent, folders, files in os.walk(top):
+                yield from (Path(parent, name) for name in (*folders, *files))
+
+    try:
+        for path in reversed(list(walk())):  # a directory last, so that nothing in it can be exchanged meanwhile
+            with contextlib.suppress(OSError):  # the caller sees whether the file system has obeyed
+                os.chown(path, *STRANGER, follow_symlinks=False)
+        yield
+    finally:
+        for path in walk():
+            if path.lstat().st_uid == STRANGER[0]:
+                os.chown(path, owner.st_uid, owner.st_gid, follow_symlinks=False)
+
+
+def build_limits(memory_bytes: int) -> list[str]:
+    """Return the command by which root runs a program at the lowest priority, to be killed first if memory runs out.
 
     Without systemd, only the heap of .NET can be limited.
     """
@@ -52,5 +90,4 @@ def build_launcher(owner: tuple[int, int], memory_bytes: int) -> list[str]:
         properties = (f"MemoryMax={memory_bytes}", "MemorySwapMax=0", "CPUWeight=10", "IOWeight=10")
         limit = ["systemd-run", "--quiet", "--scope", "--collect", *(f"--property={each}" for each in properties)]
     first_victim = ["/bin/sh", "-c", 'echo 1000 >/proc/self/oom_score_adj; exec "$@"', "sh"]
-    account = ["setpriv", f"--reuid={owner[0]}", f"--regid={owner[1]}", "--clear-groups"]
-    return [*first_victim, *limit, "nice", "-n", "19", "ionice", "-t", "-c", "3", *account]
+    return [*first_victim, *limit, "nice", "-n", "19", "ionice", "-t", "-c", "3"]

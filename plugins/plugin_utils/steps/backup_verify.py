@@ -97,6 +97,7 @@ def _read_request(task: Task) -> backup_proof.Request:
         task.host_plan["nodes"],
     )
     server = trial_start.Software(f"{software['home']}/{software['executable']}", task.plan["version"])
+    server = server._replace(may_be_exposed=given.read(trial_start.EXPOSE))
     if nodes:
         server = server._replace(options=nodes[0]["options"], environment=nodes[0]["environment"])
     name = given.read("backup_name")

@@ -76,6 +76,7 @@ def test_a_node_starts_with_a_backup_that_was_made_while_chunks_rolled_over(
         reads_with = "".join(f"grep -q '^{each}' $2 || exit 1\n" for each in needed)
         moody.write_text(f'#!/bin/sh\n{reads_with}mkdir {tmp_path}/tried && exit 1\nexec {program} "$@"\n')
         moody.chmod(0o755)
+        tmp_path.chmod(0o777)  # the test node does not run as root
         unused = tmp_path / "not-this"  # its owner is the account of the test node
         unused.mkdir()
         (unused / "writer.chk").touch()

@@ -125,8 +125,7 @@ def require_possible(setup: Setup, location: str) -> None:
         problem = f"{copy} has been used as a database, or replaced by a link, and the drill would overwrite it"
         raise ConfigError(problem, where=VARIABLE, hint="Nothing was changed. Move it away")
     _require_memory(drill_node.MEMORY_BYTES)
-    with confinement.enter_private_network():
-        pass  # better refused now than after a download of hours
+    trial_start.require_privacy(software)  # better refused now than after a download of hours
 
 
 def _require_memory(needed: int) -> None:

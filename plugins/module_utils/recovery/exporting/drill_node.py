@@ -130,16 +130,9 @@ def estimate_memory(index_bytes: int) -> int:
 def run(scratch: Path, backup: Backup, software: trial_start.Software, timeout_s: float) -> t.Iterator[Endpoint]:
     """Run a confined node with the files in ``scratch``, and yield its address, which only this thread can reach."""
     needed = estimate_memory(sum(path.stat().st_size for path in scratch.glob("index/*")))
-    owner, memory = scratch.stat(), max(needed, confinement.read_available_memory() // 2)
-    launcher = confinement.build_launcher((owner.st_uid, owner.st_gid), memory)
-    # After the change of the account, so that root loads no library from the node's LD_LIBRARY_PATH.
-    launcher += ["env", *map("=".join, isolated.select_runtime_variables(software.environment).items())]
-    software = software._replace(environment={})
+    limits = confinement.build_limits(max(needed, confinement.read_available_memory() // 2))
     adjust = functools.partial(adjust_options, software.version)
-    with (
-        confinement.enter_private_network(),
-        trial_start.run_as_leader(scratch, backup, software, timeout_s, adjust=adjust, launcher=launcher) as node,
-    ):
+    with trial_start.run_as_leader(scratch, backup, software, timeout_s, adjust=adjust, limits=limits) as node:
         yield node.address
 
 

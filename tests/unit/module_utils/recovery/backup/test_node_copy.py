@@ -285,6 +285,7 @@ def test_no_json_file_can_lead_the_verifying_node_to_the_live_directories(
     made, _copied = take(source, empty_store, "1")
     node = tmp_path / "node"
     node.write_text(f"#!/bin/sh\necho ${prefix}_DB ${prefix}_INDEX ${prefix}_LOG >seen\nexit 127\n")
+    tmp_path.chmod(0o777)  # the node does not run as root
     node.chmod(0o755)
     with pytest.raises(ServiceError):
         trial_start.verify_backup(made, trial_start.Software(str(node), version), 60)
@@ -340,6 +341,7 @@ def test_the_verifying_node_gets_time_open_files_and_index_options(
         '#!/bin/sh\nsleep 0.5; ulimit -n >"$0.limit"; cp "$2" "$0.yaml"; echo Too many open files; exit 1\n'
     )
     node.chmod(0o755)
+    tmp_path.chmod(0o777)  # the node does not run as root
     steps = itertools.count(step=2)  # one step can be less than 1 after a rounding
     monkeypatch.setattr(trial_start.activity, "count_steps", lambda _pids: next(steps))
     limits = resource.getrlimit(resource.RLIMIT_NOFILE)

@@ -26,6 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from tests.doubles.database import TABLE, Database, back_up
 
 COMPLETE = "db/chunk-000000.000000"
+NETWORK = "/proc/thread-self/ns/net"
 
 
 class Trial:
@@ -46,6 +47,7 @@ class Trial:
         self.work: t.Callable[[], object] = int
 
     def start(self, arguments: list[str], **how: t.Any) -> Trial:
+        self.command, self.network = arguments, os.readlink(NETWORK)
         self.how, self.config, self.stdin = how, Path(arguments[-1]), io.BytesIO()
         self.returncode = self.exits.pop(0) if self.exits else None
         self.signals.clear()
@@ -278,7 +280,8 @@ def test_the_node_gets_neither_the_live_data_nor_its_peers_nor_root(
     assert (options["Transform"], options["ChunkSize"], "GossipSeed" in options) == ("aes", 1000, False)
     assert ("CertificateFile" in options, "Insecure" in options) == (has_tls, not has_tls)
     account = [trial.how[name] for name in ("user", "group", "extra_groups")]
-    assert account == ([None] * 3 if user else [owner.st_uid, owner.st_gid, []])
+    assert account == ([None] * 3 if user or not owner.st_uid else [owner.st_uid, owner.st_gid, []])
+    assert ("--reuid=65533" in trial.command) == (not user and not owner.st_uid)
     assert (trial.config.stat().st_mode & 0o777, limits[0][0]) == (0o644, 2**20)
 
 
@@ -291,3 +294,48 @@ def test_an_old_node_gets_no_option_that_it_would_refuse(trial: Trial) -> None:
     trial_start.fill(trial.scratch, trial.backup, (os.geteuid(), os.getegid()))
     with trial_start.run_as_leader(trial.scratch, trial.backup, trial_start.Software("node", "5.0.11"), 1):
         assert "ChunkSize" not in trial.config.read_text()
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root gives files away, and creates networks")
+def test_the_node_of_a_database_of_root_has_its_own_account_and_network(trial: Trial) -> None:
+    owners: dict[str, int] = {}
+    trial.work = lambda: owners.update({it: (trial.scratch / it).stat().st_uid for it in ("db/writer.chk", COMPLETE)})
+    os.chown(trial.backup.path / COMPLETE, 65533, 65533)  # as a killed run leaves it
+    trial.verify()
+    assert (owners, "--reuid=65533" in trial.command) == ({"db/writer.chk": 65533, COMPLETE: 65533}, True)
+    assert trial.network != os.readlink(NETWORK)
+    assert {path.stat().st_uid for path in trial.backup.path.rglob("*")} == {0}
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root gives files away")
+def test_no_node_runs_as_root_where_its_files_cannot_be_lent(trial: Trial, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(os, "chown", lambda *_given, **_named: None)
+    assert not trial.refuse("would run as root")
+    assert not hasattr(trial, "how")
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root changes its account")
+def test_root_loads_no_library_of_the_node(trial: Trial) -> None:
+    software = trial_start.Software("node", "26.1.0", environment={"LD_LIBRARY_PATH": "/opt/icu"})
+    trial_start.verify_backup(trial.backup, software, 1)
+    assert "LD_LIBRARY_PATH" not in trial.how["env"]
+    assert trial.command[-5:-2] == ["env", "LD_LIBRARY_PATH=/opt/icu", "node"]
+
+
+def test_without_a_private_network_a_node_needs_a_login_or_consent(trial: Trial, monkeypatch) -> None:
+    monkeypatch.setattr(trial_start.confinement, "enter_private_network", mock.Mock(side_effect=ServiceError("no")))
+    assert not trial.refuse("every account(?s:.*)expose_test_node=true")
+    assert not hasattr(trial, "how")
+    assert trial_start.verify_backup(trial.backup, trial_start.Software("node", "26.1.0", may_be_exposed=True), 1) == ""
+    trial_start.fill(trial.scratch, trial.backup, Owner())
+    software, tls = trial_start.Software("node", "26.1.0", {"CertificateFile": "crt"}), ssl.create_default_context()
+    with trial_start.run_as_leader(trial.scratch, trial.backup, software, 1, tls):
+        assert "Insecure" not in trial.config.read_text()
+
+
+def test_a_node_that_needs_the_network_for_its_licence_needs_consent() -> None:
+    software = trial_start.Software("node", "26.2.0")
+    trial_start.require_privacy(software)
+    trial_start.require_privacy(software._replace(may_be_exposed=True), is_cluster=True)
+    with pytest.raises(ServiceError, match="licence"):
+        trial_start.require_privacy(software, is_cluster=True)

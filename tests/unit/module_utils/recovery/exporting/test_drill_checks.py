@@ -155,14 +155,10 @@ def test_a_timer_keeps_its_software_if_the_running_version_is_not_installed(buck
         assert repository_proof.plan_drill(settings, mock.Mock()).software == software
 
 
-def test_only_the_confined_node_gets_the_variables_of_its_runtime(tmp_path: Path, monkeypatch) -> None:
-    confinement = mock.MagicMock(read_available_memory=int, build_launcher=lambda *_given: ["setpriv"])
-    monkeypatch.setattr(drill_node, "confinement", confinement)
-    software = trial_start.Software("node", "26.1.0", environment=RUNTIME)
+def test_the_node_of_a_drill_has_limits(tmp_path: Path) -> None:
+    software = trial_start.Software("node", "26.1.0")
     with mock.patch.object(trial_start, "run_as_leader") as start, drill_node.run(tmp_path, mock.Mock(), software, 1):
-        confinement.enter_private_network.return_value.__enter__.assert_called_once()
-    assert start.call_args.args[2].environment == {}
-    assert start.call_args.kwargs["launcher"] == ["setpriv", "env", "LD_LIBRARY_PATH=/opt/icu"]
+        assert "ionice" in start.call_args.kwargs["limits"]
 
 
 def test_one_served_event_does_not_excuse_another(bucket: Bucket, monkeypatch) -> None:
