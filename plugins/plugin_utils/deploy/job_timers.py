@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import typing as t
+from pathlib import Path
 
 from ansible.errors import AnsibleError
 
@@ -19,6 +20,8 @@ from ...module_utils.host.coordination import ModuleFailed
 from ...module_utils.recovery.backup import commands
 from ...module_utils.recovery.jobs import settings, setup, units
 from ...module_utils.recovery.jobs.setup import Outcome, Request
+from ...module_utils.recovery.repository import host_setup
+from ...module_utils.recovery.repository import settings as repository
 from ..common import host_calls
 from ..common.inventory_variables import Reader
 from ..common.zipapp import manager
@@ -61,6 +64,17 @@ def inspect(action: Action) -> list[ProblemFacts]:
         found = host_calls.call(action, setup.inspect, request)
     obstacles: list[ProblemFacts] = [{**each, "code": "job-mismatch"} for each in _list_obstacles(action)]
     return [*found, *obstacles]
+
+
+def only_reads(action: Action, host: str, reader: Reader) -> bool:
+    """Tell whether a host is that of a clone which has no repository of its own, because it cannot write there."""
+    machine, location = action.plan["hosts"][host], reader.read_if_defined(repository.LOCATION)
+    if not (location and reader.read_if_defined("eventstore_clone_of") and machine["platform"] == "linux"):
+        return False
+    with contextlib.suppress(ModuleFailed):  # the jobs then stay as the inventory says
+        path = Path(repository.locate(machine))
+        return host_calls.call_on(action, host, host_setup.lacks_own_repository, action.plan["cluster_name"], path)
+    return False
 
 
 def describe(done: Outcome) -> Result:
@@ -121,12 +135,13 @@ def _read_variables(action: Action, *, needs_all: bool) -> tuple[Variables, bool
     """Return the variables of the jobs, and whether they are all. Only setting up a job needs the vault."""
     reader = Reader.of(action)
     schedules = reader.read_all(settings.SCHEDULES.values())
+    restrict = settings.leave_out_repository if only_reads(action, action.host, reader) else dict
     try:
-        return _add_kept_login(action, reader.read_all(settings.VARIABLES)), True
+        return restrict(_add_kept_login(action, reader.read_all(settings.VARIABLES))), True
     except AnsibleError:
         if needs_all and settings.read_schedules(schedules):
             raise
-    return schedules, False
+    return restrict({**schedules, settings.SOURCES["path"]: reader.read_if_defined(settings.SOURCES["path"])}), False
 
 
 def _add_kept_login(action: Action, variables: Variables) -> Variables:

@@ -181,6 +181,18 @@ def _summarize_loss(found: Found, protection: Protection | None) -> list[Fact]:
     return [Fact(title, f"would cost at most {seconds} s of events ({host})", tone)]
 
 
+def forget_cured_failures(found: Found, others: t.Container[str] = ()) -> Found:
+    """Drop each failure of the job backup after which any host has begun a good backup, but none of ``others``."""
+    ages = _list_ages({host: each for host, each in found.items() if host not in others}, "backup", None).values()
+    cured = dict(found)
+    for host, machine in found.items():
+        failed_s = machine["jobs"].get(units.BACKUP, {}).get("failed_s", 0)
+        if any(0 <= age < failed_s for age in ages):
+            result = {"code": "", "text": "a backup has been made since the job failed"}
+            cured[host] = {**machine, "jobs": {**machine["jobs"], units.BACKUP: result}}
+    return cured
+
+
 def list_faults(
     found: Found, schedules: t.Mapping[str, t.Mapping[str, str]], protection: Protection | None
 ) -> list[str]:

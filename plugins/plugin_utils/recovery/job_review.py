@@ -27,6 +27,7 @@ from ...module_utils.recovery.restore.stored.findings import Listing, Protection
 from ..common import host_calls
 from ..common.inventory_variables import Reader
 from ..common.remote.limits import TimeIsUp, limit_time
+from ..deploy import job_timers
 from ..deploy.host_variables import read_cluster
 from . import backups, verification
 from .backups import Fact
@@ -114,12 +115,13 @@ class _Reviewer:
     """Combines the notes that were ``found`` on the hosts with their ``states``, and with the inventory."""
 
     def __init__(self, action: Action, found: backups.Found, states: HostStates) -> None:
-        self._plan, self._hostvars = action.plan, action.variables["hostvars"]
+        self._action, self._plan, self._hostvars = action, action.plan, action.variables["hostvars"]
         self._found, self._states = found, states
         self._unread = [host for host in self._plan["hosts"] if host not in found]
 
     def review(self, protection: Protection | None, of_repository: list[Problem]) -> Review:
-        found, nodes, old_site = self._found, index_seen_nodes(self._states), self._list_old_site()
+        nodes, old_site = index_seen_nodes(self._states), self._list_old_site()
+        found = backups.forget_cured_failures(self._found, old_site)
         scheduled = {host: self._find_jobs(host) for host in self._plan["hosts"]}
         served, served_faults = self._judge_metrics({host: scheduled[host] for host in self._unread if scheduled[host]})
         problems = [
@@ -197,7 +199,14 @@ class _Reviewer:
         """Return the jobs that the inventory, or the play, gives to a machine."""
         others = ("eventstore_backup_send", "eventstore_backup_repository", "eventstore_backup_dir")
         names = (*settings.SCHEDULES.values(), *others)
-        return settings.read_schedules({name: self._readers[host].read_if_defined(name) for name in names})
+        variables = {name: self._readers[host].read_if_defined(name) for name in names}
+        if host in self._read_only_hosts:
+            variables = settings.leave_out_repository(variables)
+        return settings.read_schedules(variables)
+
+    @functools.cached_property
+    def _read_only_hosts(self) -> list[str]:
+        return [host for host in self._found if job_timers.only_reads(self._action, host, self._readers[host])]
 
     @functools.cached_property
     def _readers(self) -> dict[str, Reader]:

@@ -271,6 +271,8 @@ def describe_jobs(data: str) -> dict[str, t.Any]:
     jobs = {}
     for job, run in read_results(data).items():
         jobs[job] = {"code": run["code"], "text": str(run.get("text", ""))}
+        if job == BACKUP and run["code"] and "time" in run:
+            jobs[job]["failed_s"] = time.time() - run["time"]
         if run.get("is_waiting"):
             running_s = time.time() - run["time"] if run.get("running") else 0  # a long backup waits no more
             jobs[job]["waiting_s"] = measure_failure(run) - running_s

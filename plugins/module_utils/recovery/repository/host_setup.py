@@ -124,7 +124,7 @@ def _try_original(
     is_writable = (not is_stored and own.is_reachable()) if check else _can_write(own)
     if is_writable:
         return None
-    problem = f"Backups of {cluster} cannot be uploaded, because {own.location} cannot be written"
+    problem = f"Backups of {cluster} cannot be uploaded, because {own.location} cannot be written, so no job tries"
     return Outcome(warnings=[f"{problem}. The repository of {leave.original} can be read, which is enough for a clone"])
 
 
@@ -195,6 +195,13 @@ def recall(location: str, cluster: str, path: Path) -> str | None:
     """
     stored = load(str(path)) if os.path.lexists(path) else None
     return stored.ids.get(cluster) if stored and stored.location == location else None
+
+
+@read_only
+def lacks_own_repository(cluster: str, path: Path) -> bool:
+    """Tell whether the host was set up without a repository of its cluster, as is a clone that can only read."""
+    stored = load_if_usable(path)
+    return stored is not None and cluster not in stored.ids
 
 
 def require_unused(wanted: Settings, cluster: str, host: str, recalled: str | None) -> None:

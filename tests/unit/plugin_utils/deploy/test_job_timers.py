@@ -444,3 +444,22 @@ def test_the_start_of_a_stopped_timer_is_reported_also_if_its_file_changes(run: 
     systemd.active.remove(SCAVENGE)
     (warning,) = run(eventstore_scavenge_schedule="Mon 04:00", eventstore_backup_schedule="03:00")["warnings"]
     assert warning.startswith(f"{SCAVENGE} was stopped")
+
+
+def test_a_scheduled_scavenge_gets_the_accepted_position(tmp_path: Path, run: Run) -> None:
+    run(**WEEKLY, accept_misnumbered="4096")
+    assert json.loads((tmp_path / "etc/jobs.json").read_text())["accept_misnumbered"] == 4096
+    with pytest.raises(ConfigError, match="expected a log position"):
+        run(**WEEKLY, accept_misnumbered="all")
+
+
+@pytest.mark.parametrize(("ids", "has_timer"), [({}, False), ({"cluster1": "its-id"}, True)])
+def test_a_clone_without_a_repository_of_its_own_gets_no_backup_timer(
+    tmp_path: Path, run: Run, ids: dict[str, str], has_timer: bool
+) -> None:
+    given = {"eventstore_backup_repository": "/mnt/backups", "eventstore_clone_of": "orders"}
+    run()
+    with mock.patch.object(job_timers.host_setup, "load_if_usable", return_value=mock.Mock(ids=ids)):
+        run(**given)
+        assert (tmp_path / BACKUP).exists() == has_timer
+        assert has_timer or run(inspect=True, **given)["problems"] == []

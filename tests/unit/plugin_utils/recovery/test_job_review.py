@@ -110,3 +110,18 @@ def test_a_repository_on_the_host_promises_nothing() -> None:
     host = describe_host({"log_end": 5}, {"uploaded": {"age": 1}}, at_risk_s=0, backup_age_s=1, is_on_host=True)
     _backup, copy, _verification, loss = list_facts(run({"es1": host}))
     assert ("on this host" in copy, "would destroy the repository" in loss) == (True, True)
+
+
+@pytest.mark.parametrize(("age", "is_cured"), [(60, True), (7200, False), (-1e6, False)])
+def test_a_later_backup_of_another_host_ends_the_failure_of_the_job(age: float, is_cured: bool) -> None:
+    failed = {"last": {}, "jobs": {"backup": {"code": "failed", "text": "no space", "failed_s": 3600}}}
+    made = {"last": {"backup": {"name": "b", "age": age}}, "jobs": {}}
+    result = run({"es1": {**SCHEDULE, "found": failed}, "es2": {**SCHEDULE, "found": made}})
+    assert (not result.failures, not result.problems) == (is_cured, is_cured)
+
+
+def test_the_last_failure_of_a_job_that_a_read_only_clone_has_lost_does_not_count() -> None:
+    failed = {"last": {}, "jobs": {"backup": {"code": "backup-storage", "text": "denied"}}}
+    with patch.object(job_review.job_timers, "only_reads", return_value=True):
+        result = run({"es1": {"eventstore_backup_schedule": "02:30", "found": failed}})
+    assert (result.failures, result.problems) == ([], [])

@@ -18,7 +18,9 @@ def test_a_failure_outlasts_the_next_start_and_its_cancellation(tmp_path: Path) 
     results.note(str(tmp_path), "backup", "disk-full", "no space")
     for note in (results.note_start, results.note_cancellation):
         note(str(tmp_path), "backup")
-        assert results.describe_jobs(str(tmp_path))["jobs"] == {"backup": {"code": "disk-full", "text": "no space"}}
+        jobs = results.describe_jobs(str(tmp_path))["jobs"]
+        assert jobs["backup"].pop("failed_s") >= 0
+        assert jobs == {"backup": {"code": "disk-full", "text": "no space"}}
 
 
 @pytest.mark.parametrize("is_on_purpose", [True, False])
