@@ -32,9 +32,11 @@ if t.TYPE_CHECKING:
 STREAM = "$scavenges"
 # The seconds that one takes.
 DURATION = "LAB_SCAVENGE_S"
+# If set, the log's first scavenge point reaches the node too late, and that run fails (measured on 26.0.4).
+LATE_POINT = "LAB_SCAVENGE_POINT_IS_LATE"
 HAS_STREAM = bool(server_traits.has(VERSION, "4.0.0"))
 HAS_POINTS = server_traits.traits(VERSION).scavenge_points
-UNKNOWN, RUNNING, SUCCESS, STOPPED = "Unknown", "InProgress", "Success", "Stopped"
+UNKNOWN, RUNNING, SUCCESS, STOPPED, ERRORED = "Unknown", "InProgress", "Success", "Stopped", "Errored"
 
 SOFT_DELETES = (2**31 - 1, 2**63 - 1)  # as $tb
 
@@ -130,18 +132,25 @@ class Scavenges:
                 self._log(f"SCAVENGING: {'Using existing' if is_behind else 'Adding new'} scavenge point {point}")
             if HAS_POINTS and not is_behind:
                 await self._write(POINTS, "$scavengePoint", {"number": point})
-            await asyncio.sleep(float(os.environ.get(DURATION, "1")))
-            self._remove_hidden(point if HAS_POINTS else None)
-            if HAS_POINTS:
-                self._reached.parent.mkdir(parents=True, exist_ok=True)
-                self._reached.write_text(str(point))
-            self.result = SUCCESS
+            if HAS_POINTS and last < 0 and os.environ.get(LATE_POINT):
+                self._log("SCAVENGING: Unexpected error when scavenging: System.NullReferenceException")
+                self.result = ERRORED
+            else:
+                await self._scavenge(point)
         except asyncio.CancelledError:
             self.result = STOPPED
         self._running = None
         temporary.unlink(missing_ok=True)
         self._log("SCAVENGING: total time taken: 00:00:01.0000000, total space saved: 0.")
         await self._tell("$scavengeCompleted", scavenge)
+
+    async def _scavenge(self, point: int) -> None:
+        await asyncio.sleep(float(os.environ.get(DURATION, "1")))
+        self._remove_hidden(point if HAS_POINTS else None)
+        if HAS_POINTS:
+            self._reached.parent.mkdir(parents=True, exist_ok=True)
+            self._reached.write_text(str(point))
+        self.result = SUCCESS
 
     def _remove_hidden(self, point: int | None) -> None:
         disk = self._node.disk

@@ -31,6 +31,7 @@ NOTES = "last-"
 LAST_BACKUP, LAST_SCAVENGE = f"{NOTES}backup", f"{NOTES}scavenge"
 LAST_VERIFICATION, VERIFIED_FILES = f"{NOTES}verification", f"{NOTES}verification-files"
 SCAVENGED_CHUNKS = f"{LAST_SCAVENGE}-chunks"  # see database/scavenge_note.py
+CHECKED_NUMBERS = f"{NOTES}numbering"
 # Files there that say where the data were before a move, and which history they have (database/history_marker.py).
 FORMER, MARK = "moved-from", "log-history"
 # Directories there that only root may read: a copy on its way into its place, and the data that were there before.
@@ -64,7 +65,7 @@ LOG_DIRECTORY = re.compile(r"kontroller(?:-retired-[\dTZ_:.-]+)?|kurrent\.ddb\.t
 _LOCAL_FILE = re.compile(r"tag\.chk|(?:eventstore|kurrent)\.sock")
 OUR_FILE = re.compile(
     rf"{NOTES}(?:backup(?:-disk)?|scavenge|sent|uploaded|drill|proof(?:-failed)?|run-[a-z]+)|{FORMER}|{MARK}|(?:backup|exchange)\.json"
-    rf"|{LAST_VERIFICATION}|{VERIFIED_FILES}|{SCAVENGED_CHUNKS}"
+    rf"|{LAST_VERIFICATION}|{VERIFIED_FILES}|{SCAVENGED_CHUNKS}|{CHECKED_NUMBERS}"
 )
 # A node copies an index that it calls corrupt to index-backup-TIME.
 _DIRECTORY = re.compile(

@@ -8,7 +8,7 @@ import typing as t
 
 from ..common.errors import FormatError, Playbook, Problem, Remedy
 from ..common.untrusted_input import make_printable
-from ..config import seeds, values
+from ..config import filter_state, seeds, stream_filter, values
 from .fence import record
 
 if t.TYPE_CHECKING:
@@ -50,6 +50,9 @@ def find_drift(planned: Effective, running: t.Sequence[t.Mapping[str, t.Any]], w
             continue
         if name == record.OPTION and text.startswith(record.NAME_PREFIX):  # playbook promote has chosen it
             continue
+        if name == stream_filter.OPTION and setting.value == stream_filter.OFF:
+            problems.append(_report_filter(where))
+            continue
         shown = (
             f"runs with {name} {make_printable(text) or 'unset'}, but the inventory has "
             f"{make_printable(setting.raw) or 'unset'}"
@@ -60,6 +63,17 @@ def find_drift(planned: Effective, running: t.Sequence[t.Mapping[str, t.Any]], w
         hint, remedy = SEEDS if name == seeds.OPTION else REMEDIES[setting.change]
         problems.append(Problem("drift", shown, hint, where, [remedy]))
     return problems
+
+
+def _report_filter(where: str) -> Problem:
+    """Report a node that has not been restarted since the filter was turned off."""
+    return Problem(
+        filter_state.STILL_ON,
+        "still runs with the stream existence filter, which can hide streams and misnumber their events",
+        "A restart hides events that are already misnumbered, so first save any that verify_data lists",
+        where,
+        [Remedy("To turn it off, in this order", Playbook("verify_data"), _SITE, Playbook("rolling_restart"))],
+    )
 
 
 def _is_same(planned: Effective, setting: Setting, text: str) -> bool:

@@ -20,7 +20,7 @@ from ..database.log.reader import Log
 from ..host import activity, procfs
 from ..host.files import state_files
 from ..service.stopping import job_lock
-from . import server_scavenge
+from . import scavenge_numbers, server_scavenge
 from .jobs import results, timers, units
 
 REFUSED = "not scavenged"
@@ -57,6 +57,10 @@ class Machine:
                 return known
             raise
 
+    def guard_numbers(self, admin: Admin, files: server_scavenge.NodeFiles) -> scavenge_numbers.Guard:
+        """Return the check for misnumbered events."""
+        return scavenge_numbers.Guard(self._params, admin, files, self.stops)
+
     def note_end(self) -> None:
         """Record next to the data that a scavenge has ended, with its position if the log does not show that."""
         state_files.write_job_note(Path(self._params["data"]), LAST_SCAVENGE, "", time.time())
@@ -69,8 +73,8 @@ class Machine:
 def run(params: t.Mapping[str, t.Any], *, check: bool, machine: Machine | None = None) -> dict[str, t.Any]:
     """Scavenge a node, which deletes its deleted and expired events for good; or with the state stopped, stop that.
 
-    Skip a node that was scavenged recently. Refuse one that the cluster cannot spare, that lacks space or that is
-    corrupt. Return the result of es_scavenge.
+    Skip a node that was scavenged recently. Refuse one that the cluster cannot spare, that lacks space, that is
+    corrupt or that has misnumbered events. Return the result of es_scavenge.
     """
     machine = machine or Machine(params)
     if params["state"] == "stopped":
@@ -85,6 +89,8 @@ def run(params: t.Mapping[str, t.Any], *, check: bool, machine: Machine | None =
     stops.require_spare(node)
     work.require_space()
     work.require_chunk_size()
+    numbers = machine.guard_numbers(work.admin, files)
+    numbers.refuse_known()
     if params.get("verify", True):
         work.notes.extend(_require_intact(machine, files, params["name"], check=check))
     else:
@@ -94,10 +100,11 @@ def run(params: t.Mapping[str, t.Any], *, check: bool, machine: Machine | None =
     before = files.measure_chunks()
     if check:
         work.require_login()
-        return {"changed": True, "notes": work.notes, "before": before}
+        return {"changed": True, "notes": [*work.notes, *numbers.notes], "before": before}
     # The server reports no progress. Its reads show that it works, but can be many times the log, so there is no total.
     title = f"scavenging {format_byte_size(before)} (the server reports no progress, so this counts all its reads)"
-    with stops.held(node) as renew, meter.step(title) as step:
+    # The event numbers are read under the lock, so that a job which waits for its turn does not read them each time.
+    with stops.held(node) as renew, numbers.protect(renew), meter.step(title) as step:
         pids = procfs.find_writers(str(files.data), procfs.all_pids())
         start = activity.count_read_bytes(pids)
 
@@ -117,7 +124,7 @@ def run(params: t.Mapping[str, t.Any], *, check: bool, machine: Machine | None =
         )
     if outcome != server_scavenge.STOPPED:
         machine.note_end()
-    notes = [*work.notes, *stops.warnings]
+    notes = [*work.notes, *numbers.notes, *stops.warnings]
     return {"changed": True, "outcome": outcome, "notes": notes, "before": before, "after": files.measure_chunks()}
 
 

@@ -19,10 +19,12 @@ import typing as t
 from pathlib import Path
 
 from ..common import explanations, server_traits
+from ..common.data_files import WRITER
 from ..common.errors import Again, FormatError, GossipError, Playbook, Remedy, ServiceError, StorageError
 from ..common.untrusted_input import make_printable, parse_json
 from ..common.wait import wait_until
-from ..database import data_directory
+from ..database import checkpoints, data_directory
+from ..database.integrity.structure import STREAM_FILTER
 from ..database.log import messages, undeleted
 from ..database.log.points import format_second
 from ..database.log.reader import Log
@@ -44,6 +46,7 @@ POLL_S = 2.0
 # Opening a large database takes long.
 BACK_S = 600.0
 ATTEMPTS = 3
+POINT_S = 60.0  # for a new scavenge point to reach a follower
 # A DELETE was seen to get no answer in 60 s though the scavenge had stopped. So the node is asked afterwards.
 STOP_ANSWER_S, STOP_S = 5.0, 120.0
 
@@ -56,6 +59,8 @@ _END_LINE, _ERROR_LINE = b"scavenging: total time taken", b"scavenging: error wh
 
 class NodeFiles:
     """The directories of a node on this machine. Windows has a subclass."""
+
+    can_read_log = True
 
     def __init__(self, data: Path, index: Path, log: Path) -> None:
         """Keep the directories of a node's chunks, of its index and of its text logs."""
@@ -114,6 +119,20 @@ class NodeFiles:
         """Find the streams that were undeleted after the last scavenge point, whose events a scavenge would erase."""
         return undeleted.find_endangered(Log(self.data), self.index)
 
+    def has_scavenge_point(self) -> bool | None:
+        """Tell whether the log has any scavenge point; None if it cannot be read."""
+        with contextlib.suppress(FormatError, OSError):
+            return Log(self.data).find_scavenge_point() is not None if self.can_read_log else None
+        return None
+
+    def has_stream_filter(self) -> bool:
+        """Tell whether the node has run with the stream existence filter, whose file then stays."""
+        return (self.index / STREAM_FILTER).exists()
+
+    def read_log_end(self) -> int:
+        """Return where the log ends."""
+        return checkpoints.read_checkpoint(self.data, WRITER) or 0
+
     def has_temporary_file(self) -> bool:
         """Tell whether the data directory has the temporary chunk that a running scavenge writes."""
         return any(self.data.glob(TEMPORARY))
@@ -125,7 +144,7 @@ class Scavenge:
     def __init__(self, node: Target, admin: Admin, files: NodeFiles) -> None:
         """Prepare to scavenge one node through its HTTP API. No request is sent yet."""
         self._traits = server_traits.traits(admin.version)
-        self._node, self._admin, self._files = node, admin, files
+        self._node, self.admin, self._files = node, admin, files
         self._log_sizes: dict[Path, int] = {}  # before the run
         self._id = ""
         self._has_waited = False  # for one that someone else began
@@ -175,11 +194,11 @@ class Scavenge:
         """Raise ServiceError if this version would free nothing and report success."""
         if self._traits.scavenges_any_chunk_size:
             return
-        options = self._admin.ask(self._node, "/info/options")
+        options = self.admin.ask(self._node, "/info/options")
         size = next((option["value"] for option in options if option["name"] == "ChunkSize"), "")
         if size not in ("", str(CHUNK_BYTES)):
             raise self._build_refusal(
-                f"it runs with ChunkSize {size}, with which {self._admin.version} looks at the first chunks, frees "
+                f"it runs with ChunkSize {size}, with which {self.admin.version} looks at the first chunks, frees "
                 "nothing and reports success",
                 "Upgrade first: this is fixed from 25.0 on. Do not change the ChunkSize of a database",
             )
@@ -232,11 +251,35 @@ class Scavenge:
         else:
             explanations.explain(f"{self._node.name} completes any earlier scavenge point, and then writes a new one")
         # A run with nothing to finish or to catch up with ends at once.
-        for path in (SYNC_ONLY, SYNC_ONLY) if sync_only else (SYNC_ONLY, SYNC_ONLY, PATH):
+        for path in (SYNC_ONLY, SYNC_ONLY):
             outcome = self._run_once(path, keep_alive)
             if outcome not in (SUCCESS, ENDED):
-                break
-        return outcome
+                return outcome
+        return outcome if sync_only else self._run_to_new_point(keep_alive)
+
+    def _run_to_new_point(self, keep_alive: t.Callable[[], None]) -> str:
+        """Let the node write a scavenge point, and scavenge up to it. Repeat that once if it is the log's first point.
+
+        The server waits 500 ms for the point, and the run crashes if it then finds none at all (measured on 26.0.4,
+        and read in 22.10.5 to 26.1.3). Versions that do not report the result may have crashed too.
+        """
+        had_point = self._files.has_scavenge_point()
+        outcome = self._run_once(PATH, keep_alive)
+        may_have_crashed = outcome == FAILED or (outcome == ENDED and had_point is False)
+        if had_point or not may_have_crashed:
+            return outcome
+
+        def has_arrived() -> bool:
+            """Tell the caller that the wait goes on, and whether the node has the point or that cannot be seen."""
+            keep_alive()
+            return self._files.has_scavenge_point() is not False
+
+        wait_until(has_arrived, bool, timeout_s=POINT_S)
+        if outcome == ENDED:
+            return self._run_once(SYNC_ONLY, keep_alive)
+        wait_until(self.current, lambda now: not now or now != self._id, timeout_s=STOP_S)
+        self.notes.append("the run was repeated, because it fails if the first scavenge point reaches the node late")
+        return self._run_once(PATH, keep_alive)
 
     def _run_once(self, path: str, keep_alive: t.Callable[[], None]) -> str:
         """Start one scavenge, or wait for the running one, and return its outcome. Repeat it if the node restarts."""
@@ -271,7 +314,7 @@ class Scavenge:
         is_running = False
         if self._traits.scavenge == server_traits.BY_LOG:
             self._log_sizes, is_running = self._files.measure_logs(), self._files.has_temporary_file()
-        answer = self._admin.send("POST", self._node, path)
+        answer = self.admin.send("POST", self._node, path)
         is_running = is_running or answer.status == 400
         if not is_running and answer.status != 200:
             raise self._build_refusal(f"HTTP status {answer.status}", "Read the log of the node")
@@ -304,7 +347,7 @@ class Scavenge:
         if self._traits.scavenge == server_traits.BY_CURRENT:
             outcome = RUNNING if self._id and self.current() == self._id else ENDED
         else:
-            last = self._admin.ask(self._node, f"{PATH}/last")
+            last = self.admin.ask(self._node, f"{PATH}/last")
             outcome = _RESULTS.get(last["scavengeResult"], FAILED) if last["scavengeId"] == self._id else ENDED
         self._seen = now
         return outcome
@@ -340,11 +383,11 @@ class Scavenge:
     def current(self) -> str:
         """Return the id of the running scavenge, empty if there is none; ServiceError if the node does not say."""
         answer = (
-            None if self._traits.scavenge == server_traits.BY_LOG else self._admin.ask(self._node, f"{PATH}/current")
+            None if self._traits.scavenge == server_traits.BY_LOG else self.admin.ask(self._node, f"{PATH}/current")
         )
         if answer is None:  # also with DisableAdminUi
             raise ServiceError(
-                f"{self._admin.version} does not say which scavenge runs, so it cannot be stopped",
+                f"{self.admin.version} does not say which scavenge runs, so it cannot be stopped",
                 where=self._node.name,
                 hint="Wait for it, or restart the node: the old chunks stay as they are",
             )
@@ -356,7 +399,7 @@ class Scavenge:
         if not scavenge:
             return False
         with contextlib.suppress(GossipError):  # the answer can fail to come; the wait below decides
-            self._admin.send("DELETE", self._node, f"{PATH}/{scavenge}", timeout_s=STOP_ANSWER_S)
+            self.admin.send("DELETE", self._node, f"{PATH}/{scavenge}", timeout_s=STOP_ANSWER_S)
         if not wait_until(self.current, lambda now: now != scavenge, timeout_s=STOP_S).ok:
             raise ServiceError(
                 f"the scavenge still runs {STOP_S:g} s after the request to stop",
@@ -367,5 +410,5 @@ class Scavenge:
 
     def _identify_process(self) -> object:
         """Return the node's start time and pid, which show a restart; None with DisableStatsOnHttp."""
-        stats = self._admin.ask(self._node, "/stats")
+        stats = self.admin.ask(self._node, "/stats")
         return stats and (stats["proc"].get("startTime"), stats["proc"]["id"])

@@ -112,6 +112,7 @@ class ScavengeOptions(_OnNode, total=False):
     every: float | None
     sync_only: bool
     discard_undeleted: bool
+    accept_misnumbered: int | None
     verify: bool
     verify_rate: int
 

@@ -7,9 +7,8 @@ import typing as t
 
 from ...module_utils.common.errors import Again, Problem, Remedy
 from ...module_utils.common.untrusted_input import make_printable
-from ...module_utils.database.integrity.event_numbers import LONGEST_NAME, Misnumbered, Numbering
+from ...module_utils.database.integrity.event_numbers import ACCEPT, CODE, LONGEST_NAME, Misnumbered, Numbering
 
-CODE, ACCEPT = "events-misnumbered", "accept_misnumbered"
 NAMED_STREAMS = 10
 
 

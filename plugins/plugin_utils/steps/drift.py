@@ -15,6 +15,7 @@ from ...module_utils.cluster.admin.client import Admin
 from ...module_utils.common.errors import GossipError, ProblemFacts
 from ...module_utils.common.untrusted_input import parse_json
 from ...module_utils.common.versions import is_release
+from ...module_utils.config import filter_state
 from ...module_utils.deploy.deployed.following import follow_addresses
 from ...module_utils.deploy.drift import find_drift
 from ...module_utils.deploy.plan.starts import compute_effective_options
@@ -71,6 +72,13 @@ def compare(task: Task, silent: t.Container[str] = ()) -> Comparison:
     except GossipError as error:  # status still shows what needs no user
         problems = [error.as_problem("options-unknown")]
     return Comparison(compared, [problem.facts() for problem in problems])
+
+
+def find_filters(task: Task, silent: t.Container[str]) -> list[ProblemFacts]:
+    """Without a password, report the nodes that still have the stream existence filter. Insecure ones tell anyone."""
+    if task.plan["tls"] or not filter_state.exists(task.plan["version"]):
+        return []
+    return [problem for problem in compare(task, silent).problems if problem["code"] == filter_state.STILL_ON]
 
 
 def _find_differences(task: Task, targets: list[Target], compared: list[str]) -> t.Iterator[Problem]:

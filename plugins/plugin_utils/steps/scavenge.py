@@ -14,6 +14,7 @@ from ..common.action import TaskFailure
 from ..common.inventory_variables import Reader
 from ..common.playbook_options import read_given
 from ..common.remote import notes
+from ..deploy import job_timers
 from ..recovery import host_backups
 
 if t.TYPE_CHECKING:
@@ -39,6 +40,9 @@ def decide(task: Task) -> StepResult:
     given = read_given(task.variables, task._templar)
     stops = given.read("scavenge_stop")
     is_scheduled = bool(host_backups.list_hosts_with(task, "eventstore_backup_schedule", task.plan["hosts"]))
+    reader = Reader.of(task)
+    if is_scheduled and not stops and job_timers.only_reads(task, task.host, reader):
+        is_scheduled = any(map(reader.read_if_defined, ("eventstore_backup_dir", "eventstore_backup_send")))
     return {"stops": stops, "backs_up": is_scheduled and given.read("scavenge_backup") and not stops}
 
 
@@ -116,6 +120,7 @@ def _build_arguments(task: Task, name: str) -> modules.ScavengeOptions:
     """Return the options of es_scavenge that come from the plan, the inventory and the operator."""
     read, given = Reader.of(task).read_if_defined, read_given(task.variables, task._templar)
     (node,) = (each for each in task.host_plan["nodes"] if each["name"] == name)
+    accepted = given.read("accept_misnumbered")
     choices = (given.read("scavenge_verify"), read("eventstore_scavenge_verify"), True)
     return {
         "name": f"{task.host}/{name}",
@@ -125,6 +130,7 @@ def _build_arguments(task: Task, name: str) -> modules.ScavengeOptions:
         "discard_undeleted": given.read("scavenge_discard_undeleted"),
         "verify": next(choice for choice in choices if choice not in (None, "")),
         "verify_rate": read("eventstore_verify_rate") or 0,
+        "accept_misnumbered": None if accepted is None else int(accepted),
         "every": given.read("scavenge_every") or None,
         "cluster": {**task.plan["cluster"], "break_lease": given.read("break_lease")},
     }

@@ -14,7 +14,7 @@ from ...module_utils.common.quantities import read_size
 from ...module_utils.common.sentences import group_by_statement
 from ...module_utils.config.state_types import PREFLIGHT, get_host_state
 from ...module_utils.database.findings import Finding
-from ...module_utils.database.integrity import last_verification
+from ...module_utils.database.integrity import event_numbers, last_verification
 from ...module_utils.database.integrity.verifier import summarize
 from ...module_utils.host.coordination import Notes, T
 from ...module_utils.recovery import verify_data
@@ -46,7 +46,7 @@ def scan(task: Task) -> None:
         with task.open_windows() as host:
             notes.keep(SCANS.of(task.host), {name: verification.scan(host, node) for name, node in nodes.items()})
     elif nodes:
-        given = read_given(task.variables, task._templar).read(misnumbered.ACCEPT)
+        given = read_given(task.variables, task._templar).read(event_numbers.ACCEPT)
         task.shows_progress, accepted = True, -1 if given is None else int(given)
         scans = task.call(verify_data.scan, nodes, rate=rate, accepted=accepted, check=task.is_dry_run)
         notes.keep(SCANS.of(task.host), scans)

@@ -8,8 +8,9 @@ import time
 import typing as t
 from pathlib import Path
 
+from ...module_utils.common.data_files import WRITER
 from ...module_utils.common.errors import FormatError, ServiceError
-from ...module_utils.database.data_directory import LAST_SCAVENGE
+from ...module_utils.database.data_directory import LAST_SCAVENGE, STREAM_FILTER_DIRECTORY
 from ...module_utils.recovery import scavenge
 from ...module_utils.recovery import server_scavenge as admin
 from ..common.windows_host import WindowsHost
@@ -52,6 +53,8 @@ class WindowsMachine(scavenge.Machine):
 class WindowsFiles(admin.NodeFiles):
     """The directories of a node on a Windows host. The paths of logs are those of the host."""
 
+    can_read_log = False
+
     def __init__(self, mirror: Mirror, data: Path, index: Path, log: str) -> None:
         super().__init__(data, index, Path(log))
         self._mirror, self._log = mirror, log
@@ -84,6 +87,14 @@ class WindowsFiles(admin.NodeFiles):
 
     def find_endangered(self) -> None:
         raise FormatError("reading the log is not supported on Windows")
+
+    def has_stream_filter(self) -> bool:
+        self._mirror.look(self.index / STREAM_FILTER_DIRECTORY)
+        return super().has_stream_filter()
+
+    def read_log_end(self) -> int:
+        self._mirror.look(self.data, [WRITER])
+        return super().read_log_end()
 
     def has_temporary_file(self) -> bool:
         self._mirror.look(self.data)

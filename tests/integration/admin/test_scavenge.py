@@ -255,3 +255,15 @@ def test_without_managers_it_and_a_stop_keep_each_other_away(monkeypatch) -> Non
         with refused, scavenge_of_first.held(first):
             pytest.fail("both had it")
         stop_of_second.drop()
+
+
+@pytest.mark.parametrize("version", ["23.10.6", "24.10.4"])
+def test_a_first_scavenge_point_that_comes_late_costs_only_a_second_run(
+    start, run_module, monkeypatch, version: str
+) -> None:
+    monkeypatch.setenv("LAB_SCAVENGE_POINT_IS_LATE", "yes")
+    single = start(version, 0.1)
+    result = run_module("es_scavenge", single.task())
+    assert "failed" not in result, result
+    assert "NullReferenceException" in single.said()
+    assert next(single.data.rglob("scavenging.db")).read_text() == "0"

@@ -2,7 +2,7 @@
 """Finds the events of a log whose number is not above the previous one of their stream. The node may run.
 
 A leader that takes a stream for absent writes them (``config/stream_filter.py``). They are in every copy of the log, so
-they are no corruption of a file: nothing is stored about them, and nothing but verify_data fails for them.
+they are no corruption of a file. ``checked_numbers.py`` stores the result for the next scavenge.
 """
 
 from __future__ import annotations
@@ -27,6 +27,7 @@ from ..log.records import Record
 from . import background
 from .stream_ranges import StreamRanges
 
+CODE, ACCEPT = "events-misnumbered", "accept_misnumbered"
 LISTED_EVENTS = 1000
 LONGEST_NAME = 1000
 _ATTEMPTS = 3  # to open the log while a scavenge renames its files
@@ -46,6 +47,7 @@ class Numbering:
     """What a log has: ``count`` such events up to the position ``last``, and so many more that are ``accepted``.
 
     ``events``: at most LISTED_EVENTS of them. If there are more, the ``file`` on the host has all.
+    ``last_accepted``: the position of the last accepted one, or -1.
     ``notes``: what could not be read. ``failure``: why the check has ended early, if it has.
     """
 
@@ -56,17 +58,27 @@ class Numbering:
     file: str = ""
     notes: list[str] = field(default_factory=list)
     failure: str = ""
+    last_accepted: int = field(default=-1, compare=False)
+    is_encrypted: bool = field(default=False, compare=False)
+
+    @property
+    def is_whole(self) -> bool:
+        """True if every event of the log was read."""
+        return not (self.notes or self.failure or self.is_encrypted)
 
 
-def check(db: Path, temporary: str, *, accepted: int = -1, rate: int = 0) -> Numbering:
+def check(
+    db: Path, temporary: str, *, accepted: int = -1, rate: int = 0, follow: t.Callable[[], None] | None = None
+) -> Numbering:
     """Read a whole log, at most ``rate`` MiB a second. Events up to the position ``accepted`` are only counted.
 
     ``temporary``: a directory for temporary files. Those without a name go to ``db`` instead, if that has more room.
+    ``follow`` is called repeatedly. With it, the events that are written meanwhile are read too.
     """
     found, reader = Numbering(), background.Reader(rate)
     try:
         with contextlib.ExitStack() as stack:
-            _Check(_open(db), found, accepted, temporary, stack).run(reader)
+            _Check(_open(db), found, accepted, temporary, stack).run(reader, follow)
     except FormatError as error:
         found.notes.append(f"not verified: the event numbers, as the log cannot be read: {error.problem}")
     except (OSError, StorageError) as error:  # the checksums are still worth verifying
@@ -97,22 +109,28 @@ class _Check:
         self._list: t.IO[str] | None = None
         self._read_to = log.start
 
-    def run(self, reader: background.Reader) -> None:
+    def run(self, reader: background.Reader, follow: t.Callable[[], None] | None) -> None:
         """Compare all numbers."""
         log = self._log
         total = sum(min(chunk.size, HEADER_BYTES + log.end - chunk.start) for chunk in log.chunks)
         with meter.step("checking event numbers", total, read_only=True):
-            self._ranges.add(self._read_events(reader))
+            self._ranges.add(self._read_events(reader, follow))
+            if follow and self._found.is_whole:
+                self._read_to, self._log = log.end, _open(log.directory)
+                self._ranges.add(self._read_events(reader, follow))
         self._ranges.finish()
 
-    def _read_events(self, reader: background.Reader) -> t.Iterator[Record]:
+    def _read_events(self, reader: background.Reader, follow: t.Callable[[], None] | None) -> t.Iterator[Record]:
         """Yield all events, also from files that a scavenge replaces. A corrupt chunk ends at its first bad record."""
         unread = 0
         while self._read_to < self._log.end and (chunk := self._log.find_chunk(self._read_to)):
             log, is_read = self._log, chunk.is_encrypted  # of which the verification of the files tells
+            self._found.is_encrypted |= chunk.is_encrypted
             if not is_read:
                 with suppress_faults():
                     for low, high in page_cache.spare_cache(log, self._divide(chunk)):
+                        if follow:
+                            follow()
                         yield from log.select_events(self._follow(log.walk(low, high), reader))
                     is_read = True
             if not is_read:
@@ -151,7 +169,7 @@ class _Check:
     def _report(self, position: int, number: int, previous: int) -> None:
         found = self._found
         if position <= self._accepted:
-            found.accepted += 1
+            found.accepted, found.last_accepted = found.accepted + 1, max(found.last_accepted, position)
             return
         stream = self._read_stream(position)
         if stream is None:

@@ -4,11 +4,13 @@
 from __future__ import annotations
 
 import json
+import re
 import typing as t
 from pathlib import Path
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import is_healthy_with
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.drift import find_drift
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.starts import compute_effective_options
 
@@ -92,3 +94,14 @@ def test_discovery_is_no_drift_on_a_single_node(planned: int, running: int, diff
     options = {"Insecure": True, "ClusterSize": planned, "DiscoverViaDns": False, "GossipSeed": ["10.0.0.2:2113"]}
     found = told("24.10.4", options, {"ClusterSize": str(running), "DiscoverViaDns": "True", "ClusterDns": "es"})
     assert found.keys() - {"ClusterSize"} == ({"DiscoverViaDns", "ClusterDns"} if differs else set())
+
+
+@pytest.mark.parametrize(("planned", "code"), [(0, "stream-filter-on"), (1000000, "drift")])
+def test_a_filter_that_the_inventory_does_not_ask_for_is_no_mere_drift(planned: int, code: str) -> None:
+    options = {"Insecure": True, "StreamExistenceFilterSize": planned}
+    node: t.Any = {"options": options, "config": "/node.yaml", "environment": {}}
+    running = [{"name": "StreamExistenceFilterSize", "value": "256000000"}]
+    (problem,) = find_drift(compute_effective_options("24.10.4", node), running, "n1")
+    assert (problem.code, is_healthy_with([code])) == (code, bool(planned))
+    if not planned:
+        assert re.findall(r"cluster\.(\w+)", str(problem.remedies[0])) == ["verify_data", "site", "rolling_restart"]

@@ -302,3 +302,11 @@ def test_only_an_archive_explains_a_gap(tmp_path: Path) -> None:
     assert find_corruption() == [name]
     assert find_corruption(archive=True) == []
     assert find_corruption() == []  # the playbook goes by the last run that knew
+
+
+@pytest.mark.parametrize("check", ["refuse_known", "protect"])
+def test_the_event_numbers_are_checked_even_without_verification(node: Node, check: str) -> None:
+    getattr(node.machine.guard_numbers.return_value, check).side_effect = ServiceError("misnumbered")
+    with pytest.raises(ServiceError, match="misnumbered"):
+        node.run(verify=False)
+    assert not node.started

@@ -307,3 +307,15 @@ def test_a_symbolic_link_to_the_data_holds_no_space(server: Server) -> None:
     (server.files.data / "chunk-0").write_bytes(os.urandom(8192))
     (server.files.data / "before-restore-1").symlink_to(".")
     assert server.files.measure_shared() == 0
+
+
+@pytest.mark.parametrize(("had_point", "runs"), [(True, 3), (False, 4), (None, 4)])
+def test_only_the_run_to_the_first_point_is_repeated_and_only_once(
+    server: Server, had_point: bool | None, runs: int
+) -> None:
+    def fail_after_the_syncs() -> None:
+        server.result = "Errored" if len(server.requests) > 2 else "Success"
+
+    with mock.patch.object(NodeFiles, "has_scavenge_point", side_effect=[had_point, True]):
+        assert server.connect().run(fail_after_the_syncs) == server_scavenge.FAILED
+    assert len(server.requests) == runs

@@ -128,6 +128,7 @@ def test_a_corrupt_node_is_scavenged_only_on_request(db: Path) -> None:
         mock.patch.multiple(scavenge, job_lock=mock.DEFAULT, Admin=mock.DEFAULT),
         mock.patch(f"{scavenge.__name__}.server_scavenge.Scavenge") as server,
     ):
+        server().admin.version = "5.0.11"
         with pytest.raises(ServiceError, match=corruption.CHUNK) as refusal:
             scavenge.run(params, check=False)
         assert refusal.value.codes == ("data-corrupt",)
