@@ -746,11 +746,11 @@ codes:
       skips such an event if it is empty, and otherwise can fault when it reads the data.
 
   events-misnumbered:
-    severity: [failure]
+    severity: [refusal, failure]
     meaning: >-
-      Playbook `verify_data` found events whose number is not above the previous one of their stream. A leader wrote
-      them while its stream existence filter hid the stream. Reads of the stream can miss them, and a scavenge can erase
-      them. No other playbook fails for this.
+      The log has events whose number is not above the previous one of their stream. A leader wrote them while its
+      stream existence filter hid the stream. Reads of the stream can miss them. A scavenge can erase them, and is
+      therefore refused. So is that of a log that cannot be checked, if the filter was in use.
     remedy: >-
       No repair cures this. Save these events and the later ones of their streams from `$all`. Then run playbook `site`
       and playbook `rolling_restart`, which turn the filter off, and set `accept_misnumbered` to the position that the
@@ -2379,6 +2379,15 @@ codes:
       Switch on all hosts, and start the nodes that have data with playbook `recover`. Then run the playbook again
       without `--limit`. Use `-e new_cluster=<cluster name>` only to abandon all data that is currently missing.
 
+  stream-filter-on:
+    severity: [unhealthy]
+    meaning: >-
+      A node still runs with the stream existence filter, although the inventory does not ask for it. The filter can
+      hide streams, and the leader then misnumbers their new events.
+    remedy: >-
+      Run playbook `verify_data` first, and save any misnumbered events, because a restart hides them. See
+      [events-misnumbered]. Then run playbook `site` and playbook `rolling_restart`.
+
   subscription-no-consumer:
     severity: [warning]
     meaning: >-
@@ -2481,6 +2490,15 @@ codes:
     meaning: >-
       The data directory of a new node is on the temporary disk of an Azure Windows host, which is erased when the
       host is resized or moved. If the node already has data there, the playbook only warns.
+
+  test-node-exposed:
+    severity: [refusal]
+    meaning: >-
+      A temporary node needs no login, and so runs in a private network. This host cannot create one, or the server
+      needs the host's network for its licence. Every account of the host could read the node's events.
+    remedy: >-
+      Run the playbook as root, and in a container with `CAP_SYS_ADMIN`. If you trust all accounts of the host, set
+      `expose_test_node=true` instead. A drill always needs a private network.
 
   time-ambiguous:
     severity: [refusal]

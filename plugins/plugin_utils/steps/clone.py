@@ -116,14 +116,14 @@ def _order_source(run: RestoreRun, backup: str) -> Order:
 def _order_copy(task: Task, run: RestoreRun) -> clone_task.Order:
     node, installed = run.nodes[0], task.host_plan["software"]
     program = join(installed["home"], installed["executable"])
-    cut_name = notes.recall(_CUT)
+    cut_name, given = notes.recall(_CUT), read_given(task.variables, task._templar)
     return clone_task.Order(
         run.name_node(node),
         run.hosts.read_cluster(),
         run.locate_backups()._replace(backup=cut_name or run.plan.stored_log or run.plan.backup),
-        Software(program, task.plan["version"], node["options"], node["environment"]),
+        Software(program, task.plan["version"], node["options"], node["environment"], given.read("expose_test_node")),
         _read_logins(task),
-        read_given(task.variables, task._templar).read("backup_timeout"),
+        given.read("backup_timeout"),
         clone_steps.describe_draft(run),
     )
 

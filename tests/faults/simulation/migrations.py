@@ -502,6 +502,8 @@ class ModelHosts:
 
     def call(self, host: str, function: t.Callable[..., t.Any], /, *arguments: t.Any, **keywords: t.Any) -> t.Any:
         operation = function.__name__
+        if operation == "require_privacy":  # the model starts no server
+            return None
         require(
             host.startswith(NEW) and (host == self._host or operation == "list_epochs"), f"{operation} ran on {host}"
         )

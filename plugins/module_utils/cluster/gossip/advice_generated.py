@@ -95,6 +95,7 @@ UNHEALTHY = frozenset(
         "replica-leaderless",
         "restore-unfinished",
         "several-masters",
+        "stream-filter-on",
         "surplus-node",
         "tls-expected",
         "tls-handshake",

@@ -27,6 +27,7 @@ from ...deploy.upgrade.obstacles import catalog
 from ...deploy.upgrade.obstacles.assessment import ACCEPT, Assessment, assess
 from ...host.coordination import ModuleFailed
 from ...service.starting.holds import MIGRATE
+from ..backup import trial_start
 from . import applications, comparison, estimates, new_options, record, refusals, situation, step_notes, trial
 from .comparison import Catalog
 from .copying import Copier
@@ -83,6 +84,7 @@ class Preparation(SharedWork):
             raise Refusal([Problem(situation.INVALID, text, hint, node.name)])
         if server_traits.traits(software.version).licensed_clusters:
             self._hosts.call(node.host, trial.require_licence, software)
+        self._hosts.call(node.host, trial_start.require_privacy, software, is_cluster=True)
 
     def _inspect_clients(self, before: Catalog) -> applications.Applications:
         """Find the old cluster's clients, and keep them for the report of the switch."""
