@@ -16,6 +16,7 @@ from ...module_utils.database import backup_manifest, gate
 from ...module_utils.database.disk import LOCAL
 from ...module_utils.database.move_aside import INDEX
 from ...module_utils.host.coordination import ModuleFailed
+from ...module_utils.host.files import git_ignore
 from ...module_utils.recovery.backup import store
 from ...module_utils.recovery.restore.choice.sources import REPOSITORY
 from ...module_utils.recovery.restore.staging import costs
@@ -232,6 +233,7 @@ class RestoreTransfers:
         for key, relayed in self._locate_relayed(source_host, pieces).items():
             if not os.path.exists(relayed.path):
                 self._relay_directory.mkdir(0o700, parents=True, exist_ok=True)
+                git_ignore.add(self._relay_directory, "*")  # an interrupted run leaves it for the next one
                 Path(relayed.path).parent.mkdir(parents=True, exist_ok=True)
                 keys[relayed.path] = key
         title = f"{self._run.host}: copying to the controller"
