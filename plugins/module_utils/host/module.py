@@ -9,7 +9,6 @@ import os
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
-from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from ..common import explanations, secret
 from ..common.errors import EventStoreError
@@ -43,14 +42,6 @@ class DiscreetModule(AnsibleModule):
         self.no_log_values.update(found)
         if register_secrets is not None:
             register_secrets(found)
-
-    def replace_arguments(self, arguments: dict[str, t.Any], spec: dict[str, t.Any], **rules: t.Any) -> None:
-        """Validate other arguments than those of the task, and go on with them."""
-        checked = ArgumentSpecValidator(spec, **rules).validate(arguments)
-        if checked.error_messages:
-            self.fail_json(msg="; ".join(checked.error_messages))
-        self.params = checked.validated_parameters
-        self.hide(self.secrets())
 
     def _log_invocation(self) -> None:
         self.hide(self.secrets())

@@ -44,9 +44,6 @@ class Reader(t.NamedTuple):
         return Shell(_CONTROLLER, shlex.join([*self.command, "-m", f"eventstore.cluster.{module}", *more]))
 
 
-def address(arguments: t.Mapping[str, t.Any]) -> t.ContextManager[None]:
-    """Make all errors for the reader that the arguments of a task name, if they name one."""
-    given = arguments.get("reader")
-    if not given:
-        return contextlib.nullcontext()
-    return adapt_remedies(Reader(str(arguments.get("name")), given["command"], given["has_plan"]).adapt)
+def address(reader: Reader | None) -> t.ContextManager[None]:
+    """Make all errors for this reader, if there is one."""
+    return adapt_remedies(reader.adapt) if reader else contextlib.nullcontext()

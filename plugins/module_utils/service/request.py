@@ -8,9 +8,11 @@ import socket
 import typing as t
 from dataclasses import dataclass, field, fields, replace
 
+from ..common.playbooks.table import Operation
 from ..host import accounts
+from .context import TaskContext
 from .starting.survey import Survey
-from .states import REHEARSE, STOPS
+from .states import STOPS, Kind, ProviderName, State
 from .stopping.cluster_options import ClusterOptions
 from .stopping.peers import ClusterClient
 
@@ -33,13 +35,12 @@ class ServiceOptions:
     """The module's documentation describes the fields.
 
     ``written``: the options that the task itself has. Without ``has_cluster``, ``cluster`` has only the defaults.
-    ``is_handler``: it is an operator's own task for an installed service.
     """
 
     name: str = ""
-    kind: str = ""
-    state: str = "started"
-    provider: str = "auto"
+    kind: Kind = Kind.OMITTED
+    state: State = State.STARTED
+    provider: ProviderName = ProviderName.AUTO
     enabled: bool | None = None
     daemon_reload: bool = False
     executable: str = ""
@@ -55,15 +56,10 @@ class ServiceOptions:
     timeout: int = 60
     reset_connections: bool = True
     replaces: str = ""
-    redefine: t.Sequence[str] | None = None
     start_empty: bool = False
     cluster: ClusterOptions = field(default_factory=lambda: ClusterOptions.parse(TIMES))
     has_cluster: bool = False
-    step: str = ""
-    run_s: float = 0.0
-    is_handler: bool = False
-    as_node: t.Mapping[str, t.Any] | None = None
-    survey: t.Mapping[str, t.Any] | None = None
+    context: TaskContext = field(default_factory=TaskContext)
     upgrade: t.Mapping[str, t.Any] | None = None
     check_mode: bool = False
     written: t.Collection[str] = ()
@@ -75,26 +71,34 @@ class ServiceOptions:
         """Read the arguments of a task, which Ansible has validated."""
         given = {each.name: params[each.name] for each in fields(cls) if params.get(each.name) is not None}
         given["environment"] = {str(name): str(value) for name, value in given.get("environment", {}).items()}
-        given["is_handler"] = bool(params.get("reader"))
+        for name, choice in (("kind", Kind), ("state", State), ("provider", ProviderName)):
+            if name in given:
+                given[name] = choice(given[name])
         given["has_cluster"] = "cluster" in given
         given["cluster"] = ClusterOptions.parse({**TIMES, **given.get("cluster", {})})
-        return cls(**given, check_mode=check_mode or given.get("step") == REHEARSE, written=written)
+        context = TaskContext.read(params)
+        return cls(**given, context=context, check_mode=check_mode or context.is_rehearsal, written=written)
 
     @property
-    def is_rehearsal(self) -> bool:
-        return self.step == REHEARSE
+    def operation(self) -> Operation:
+        return self.context.name_operation(self.cluster.hold)
+
+    @property
+    def host(self) -> str:
+        """This host as the endpoints name it; empty unless the controller has said it."""
+        return self.context.as_node.host if self.context.as_node else ""
 
     @property
     def retires_unit(self) -> bool:
         """True if the task switches its unit off for good, as when another unit has taken its place."""
-        return self.state == "absent" or (self.state == "stopped" and self.enabled is False)
+        return self.state == State.ABSENT or (self.state == State.STOPPED and self.enabled is False)
 
     def make_survey(self) -> Survey | None:
-        """Read the option ``survey``, which the controller sets if no preflight has seen the other hosts."""
-        if self.survey is None:
+        """Return what the controller has found on the other hosts; None if a preflight has seen them."""
+        if not self.context.may_ask:
             return None
         name, stall_s = self.cluster.name or self.name, max(self.cluster.stall, self.timeout)
-        return Survey(self.survey.get("others"), name, self.cluster.new == name, self.cluster.wait, stall_s)
+        return Survey(self.context.others, name, self.cluster.new == name, self.cluster.wait, stall_s)
 
     def make_peers(self, *more: t.Any) -> ClusterClient | None:
         """Do as ``connect`` with the task's own option ``cluster``; None if it has none."""
@@ -102,12 +106,10 @@ class ServiceOptions:
 
     def connect(self, cluster: ClusterOptions, *more: t.Any) -> ClusterClient | None:
         """Make the client for a cluster if the task stops or starts nodes, else None. ``more`` is passed on."""
-        if self.state not in (*STOPS, "started"):
+        if self.state not in (*STOPS, State.STARTED):
             return None
         owner = cluster.owner or f"{accounts.get_user_name(os.geteuid())}@{socket.gethostname()}:{os.getpid()}"
         completed = replace(
             cluster, name=cluster.name or self.name, owner=owner, stall=max(cluster.stall, self.timeout)
         )
-        return ClusterClient(
-            completed, *more, as_node=self.as_node, is_handler=self.is_handler, is_rehearsal=self.is_rehearsal
-        )
+        return ClusterClient(completed, *more, context=self.context)

@@ -3,23 +3,72 @@
 
 from __future__ import annotations
 
+import enum
 import typing as t
 from dataclasses import dataclass, field
 
+
+class Choice(str, enum.Enum):
+    """A value of an option. It formats as that value in any Python, like ``enum.StrEnum``, which 3.9 lacks."""
+
+    def __str__(self) -> str:
+        return str(self.value)
+
+    @classmethod
+    def list_choices(cls) -> list[str]:
+        return [member.value for member in cls if member.value]
+
+
+class State(Choice):
+    STARTED = "started"
+    STOPPED = "stopped"
+    RESTARTED = "restarted"
+    RELOADED = "reloaded"
+    INSTALLED = "installed"
+    ABSENT = "absent"
+
+
+class Kind(Choice):
+    OMITTED = ""  # the installed service says what it runs
+    MANAGER = "manager"
+    DATABASE = "database"
+
+
+class ProviderName(Choice):
+    AUTO = "auto"
+    SYSTEMD = "systemd"
+    WINDOWS = "windows"
+    PROCESS = "process"
+
+
+class Part(Choice):
+    """A part of an installed service that a task may redefine."""
+
+    ALL = "all"
+    VERSION = "version"
+    ENVIRONMENT = "environment"
+    DIRECTORIES = "directories"
+
+
+class Step(Choice):
+    """What the controller asks for before a stop. Neither changes anything."""
+
+    DISCOVER = "discover"
+    REHEARSE = "rehearse"
+
+
 # States in which the service is installed, and those for which running nodes are stopped.
-PRESENT = ("started", "restarted", "installed")
-STOPS = ("stopped", "restarted", "absent")
-# The steps that the controller asks for before a stop. Neither changes anything.
-DISCOVER, REHEARSE = "discover", "rehearse"
+PRESENT = (State.STARTED, State.RESTARTED, State.INSTALLED)
+STOPS = (State.STOPPED, State.RESTARTED, State.ABSENT)
 
 
 def may_be_installed(arguments: t.Mapping[str, t.Any]) -> bool:
     """Tell whether the arguments of a task leave it to the installed unit to say what the service is."""
     defines = any(arguments.get(option) for option in ("executable", "wrapper", "replaces", "upgrade", "start_empty"))
-    state = arguments.get("state") or "started"
-    if defines or state in ("installed", "absent"):
+    state = arguments.get("state") or State.STARTED
+    if defines or state in (State.INSTALLED, State.ABSENT):
         return False
-    return not (state == "stopped" and arguments.get("kind") and arguments.get("cluster"))
+    return not (state == State.STOPPED and arguments.get("kind") and arguments.get("cluster"))
 
 
 class Steps(t.NamedTuple):
@@ -34,13 +83,13 @@ class Steps(t.NamedTuple):
     starts: bool
 
 
-def choose_steps(state: str, *, is_up: bool, runs: bool) -> Steps:
+def choose_steps(state: State, *, is_up: bool, runs: bool) -> Steps:
     """Work out the steps that bring a service to ``state``.
 
     ``is_up``: the service itself runs; ``runs``: any of its processes runs, or is about to.
     """
-    starts = state == "restarted" or (state == "started" and not is_up)
-    return Steps(ends=state in ("stopped", "absent"), stops=runs and state in STOPS, starts=starts)
+    starts = state == State.RESTARTED or (state == State.STARTED and not is_up)
+    return Steps(ends=state in (State.STOPPED, State.ABSENT), stops=runs and state in STOPS, starts=starts)
 
 
 @dataclass

@@ -5,12 +5,13 @@ from __future__ import annotations
 
 import typing as t
 
+from ...module_utils.service.advice import Reader
 from ..common.command_line import read_command_line
 
 _OF_A_PLAN = ("preflight_plan", "eventstore_version", "eventstore_cluster_name", "eventstore_int_ip")
 
 
-def describe_reader(host: str, variables: t.Mapping[str, t.Any], *, becomes: bool) -> dict[str, object]:
+def describe_reader(service: str, host: str, variables: t.Mapping[str, t.Any], *, becomes: bool) -> Reader:
     """Say how the operator who reads an error can run a module on this host, and whether the playbooks would work."""
     access = list(read_command_line().access)
     if "-i" not in access:
@@ -18,4 +19,4 @@ def describe_reader(host: str, variables: t.Mapping[str, t.Any], *, becomes: boo
             access += ["-i", str(source)]
     if becomes and "-b" not in access:
         access.append("-b")
-    return {"command": ["ansible", host, *access], "has_plan": any(name in variables for name in _OF_A_PLAN)}
+    return Reader(service, ["ansible", host, *access], has_plan=any(name in variables for name in _OF_A_PLAN))

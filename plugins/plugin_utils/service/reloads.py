@@ -7,14 +7,16 @@ Ansible does not tell which hosts a handler or a condition selects, so each host
 from __future__ import annotations
 
 import contextlib
+import dataclasses
 import shlex
 import time
 import typing as t
 
 from ...module_utils.common.errors import ServiceError
 from ...module_utils.common.wait import wait_until
+from ...module_utils.service.context import TaskContext
 from ...module_utils.service.controlling import peer_verdict
-from ...module_utils.service.states import REHEARSE
+from ...module_utils.service.states import Step
 from ..common import ansible_internals
 from ..common.remote import notes
 
@@ -125,7 +127,7 @@ def _list_verdicts(entries: _Entries, *phases: str) -> list[Verdict]:
 
 def reload(run: t.Callable[[Result], Result], arguments: Arguments, roster: Roster, *, is_check: bool) -> Result:
     """Ask the peers, reload, and ask them again. ``run`` runs the module; a refusal raises ServiceError."""
-    rehearsal = {**arguments, "step": REHEARSE}
+    rehearsal = dataclasses.replace(TaskContext.read(arguments), step=Step.REHEARSE).add_to(arguments)
     with roster.join():
         before = run(rehearsal)
         if before.get("failed"):

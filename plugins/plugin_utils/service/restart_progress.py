@@ -11,7 +11,7 @@ import typing as t
 from ...module_utils.cluster.gossip import query, view
 from ...module_utils.cluster.gossip.progress import Progress
 from ...module_utils.common.errors import EventStoreError
-from ...module_utils.service.stopping.cluster_options import ClusterOptions
+from ...module_utils.common.playbooks.table import Operation
 from ..common.remote import notes
 from ..common.terminal import show
 
@@ -19,9 +19,9 @@ from ..common.terminal import show
 PROGRESS_INTERVAL_S = 10.0
 
 
-def announce_outage(cluster: t.Mapping[str, t.Any]) -> None:
+def announce_outage(cluster: t.Mapping[str, t.Any], operation: Operation) -> None:
     """Say what the stop of a cluster's only node means. A migration has its own estimate, and also stops idle nodes."""
-    if str(cluster.get("cluster_size")) != "1" or ClusterOptions.parse(cluster).operation.traits.is_migration:
+    if str(cluster.get("cluster_size")) != "1" or operation.traits.is_migration:
         return
     name = cluster.get("name")
     if not notes.read(f"outage of {name}"):  # a run can rehearse the stop first

@@ -13,7 +13,9 @@ from ...module_utils.common.errors import ConfigError
 from ...module_utils.deploy.plan.services import build_service_arguments, build_service_entries
 from ...module_utils.deploy.upgrade.turns import REGISTERED
 from ...module_utils.host.coordination import ModuleFailed
+from ...module_utils.service.context import TaskContext
 from ...module_utils.service.providers import keep_installed
+from ...module_utils.service.states import Part
 from ..common import current_playbook
 from ..common.action import TaskFailure
 from ..common.inventory_variables import Reader
@@ -37,7 +39,7 @@ class Intent:
 
     state: State
     only: t.Sequence[str] | None = None  # the names of the services; None: all
-    redefine: t.Sequence[str] = ()  # the parts of an installed unit that may change; see keep_installed.PARTS
+    redefine: t.Sequence[str] = ()  # the parts of an installed unit that may change; see Part
     hold: str = ""  # the operation for which stopped nodes stay down, and which may start them
     is_users_hold: bool = False  # ``hold`` is a name that a user has chosen, not a playbook
     hold_arguments: t.Mapping[str, object] = field(default_factory=dict)  # the options that finish that operation
@@ -90,7 +92,7 @@ def build_calls(plan: Plan, host: str, intent: Intent, consent: Consent) -> list
     """Return the arguments of es_service for each service that the intent is about. They can hold secrets."""
     common = {
         "state": intent.state,
-        "redefine": _choose_redefined(plan, intent, consent),
+        "internal": build_context(plan, intent, consent).to_option(),
         "cluster": build_cluster(plan, intent, consent),
         "start_empty": consent.start_empty,
         "reset_connections": consent.reset_connections,
@@ -117,17 +119,24 @@ def build_cluster(plan: Plan, intent: Intent, consent: Consent) -> Arguments:
         "new": consent.new_cluster,
         "break_lease": consent.break_lease,
         "hold": intent.hold,
-        "is_playbooks_hold": bool(intent.hold) and not intent.is_users_hold,
-        "hold_arguments": dict(intent.hold_arguments),
         "release_hold": consent.release_hold,
-        "maintenance": intent.is_maintenance,
         **({} if consent.stop_wait is None else {"wait": consent.stop_wait}),
         **({"calm": 1} if intent.has_next_turn else {}),
     }
 
 
-def _choose_redefined(plan: Plan, intent: Intent, consent: Consent) -> list[str]:
-    parts = list(intent.redefine)
+def build_context(plan: Plan, intent: Intent, consent: Consent) -> TaskContext:
+    """Return what the playbook tells es_service beyond its options."""
+    return TaskContext(
+        redefine=_choose_redefined(plan, intent, consent),
+        is_maintenance=intent.is_maintenance,
+        is_playbooks_hold=bool(intent.hold) and not intent.is_users_hold,
+        hold_arguments={name: str(value) for name, value in intent.hold_arguments.items() if value not in ("", None)},
+    )
+
+
+def _choose_redefined(plan: Plan, intent: Intent, consent: Consent) -> list[Part]:
+    parts = list(map(Part, intent.redefine))
     if intent.writable:
         parts.append(keep_installed.DIRECTORIES)
     if consent.last_version == plan["version"]:

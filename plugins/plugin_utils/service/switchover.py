@@ -20,7 +20,6 @@ from ...module_utils.cluster.gossip import query
 from ...module_utils.common.errors import EventStoreError, ServiceError, read_problem
 from ...module_utils.common.untrusted_input import parse_json
 from ...module_utils.service.stopping import handover, preparation
-from ...module_utils.service.stopping.cluster_options import ClusterOptions
 from ...module_utils.service.stopping.peers import OPTIONS
 from ...module_utils.service.stopping.preparation import HandedOver
 from ..cluster import endpoint_hosts
@@ -157,7 +156,8 @@ def hand_over(
     batch: Batch,
     *,
     check: bool = False,
-    removes: bool = False,
+    is_exempt: bool = False,
+    maintenance: bool = False,
 ) -> HandedOver:
     """Do a switchover if a node of ``host`` is the leader, as soon as the stop would be permitted.
 
@@ -165,7 +165,7 @@ def hand_over(
     the quorum. There is no switchover if no cluster is left to lead, or nodes cannot resign.
 
     Raise ServiceError if the stop would make a subscription skip events. With ``check``, only that is checked.
-    ``removes``: the service is removed.
+    ``is_exempt``, ``maintenance``: as in ``PlannedStop``.
     """
     try:
         trust = query.build_sweeper(cluster.get("tls")).tls
@@ -175,9 +175,7 @@ def hand_over(
         # The module says what is wrong, but needs no endpoints for a forced stop.
         return HandedOver(skipped="" if cluster.get("endpoints") else NO_ENDPOINTS)
     whole = boolean(cluster.get("whole") or False, strict=False)
-    maintenance = boolean(cluster.get("maintenance") or False, strict=False)
     is_forced = bool(cluster.get("override"))
-    is_exempt = preparation.is_exempt(ClusterOptions.parse(cluster).operation, removes=removes)
     stop = preparation.PlannedStop(host, leaving, batch.hosts, is_forced, is_exempt, wait_s, whole, check, maintenance)
     turn = stop.await_turn(look)
     if turn.successors and not (turn.refusal or check or operator.rehearse()):

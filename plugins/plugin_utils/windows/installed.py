@@ -15,6 +15,7 @@ from ...module_utils.service.controlling.catching_up import wait_until_caught_up
 from ...module_utils.service.request import ServiceOptions
 from ...module_utils.service.running import manager_cluster
 from ...module_utils.service.starting.conditions import StartReason
+from ...module_utils.service.states import Kind, State
 from ...module_utils.service.stopping.conditions import Stop
 from . import servers
 from .registration import KeptRegistration
@@ -27,7 +28,7 @@ if t.TYPE_CHECKING:
 
 def accepts(host: WindowsHost, params: Params) -> bool:
     """Tell whether the task leaves the definition to an installed service, and that service runs a manager."""
-    if params["kind"] == "database" or not states.may_be_installed(params):
+    if params["kind"] == Kind.DATABASE or not states.may_be_installed(params):
         return False
     found = servers.Server(host, params).again()
     if found.state is None and not params["kind"]:
@@ -41,7 +42,7 @@ def run(host: WindowsHost, params: Params) -> dict[str, t.Any]:
     line = servers.Server(host, params).again().settings.program
     named = command.parse_config(line)
     config = params["config"] or (named if ntpath.isabs(named) else None)
-    if not config and params["state"] != "stopped":
+    if not config and params["state"] != State.STOPPED:
         problem = "the command line of the service has no absolute path of the manager's configuration file"
         raise ServiceError(problem, where=params["name"], hint="Nothing was changed. Add the option config")
     completed = {
@@ -54,7 +55,7 @@ def run(host: WindowsHost, params: Params) -> dict[str, t.Any]:
     }
     refuse_unsupported(completed)
     service = InstalledManager(host, completed)
-    if params["step"] == states.DISCOVER:
+    if service.request.context.step is states.Step.DISCOVER:
         return service.describe()
     return service.bring_to(params["state"], service.cluster.make_peers(service.request))
 
@@ -73,7 +74,7 @@ class InstalledManager(WindowsService):
 
     def _read_manager(self) -> manager_cluster.Manager:
         server, state = self._server, self._params["state"]
-        starts = state == "restarted" or (state == "started" and not server.found.runs)
+        starts = state == State.RESTARTED or (state == State.STARTED and not server.found.runs)
         files = server.files(required=starts)
         try:
             nodes = server.read_nodes(files.effective) if files.effective else []

@@ -14,6 +14,7 @@ from ...module_utils.common.errors import ServiceError
 from ...module_utils.common.paths import explain_bad_path
 from ...module_utils.host.windows import acl, command, nssm, restarts, script, services
 from ...module_utils.service import states
+from ...module_utils.service.context import TaskContext
 from ...module_utils.service.providers import keep_installed
 from ...module_utils.service.request import ServiceOptions
 from ..common.windows_host import WindowsHost
@@ -80,7 +81,9 @@ class Registration:
             return False
         planned = command.parse_program_version(f'"{self._params["executable"]}"')
         is_other_version = command.parse_program_version(line) not in ("", planned, self._params["version"])
-        return keep_installed.keeps_command(self._params["redefine"], is_other_version=is_other_version)
+        return keep_installed.keeps_command(
+            TaskContext.read(self._params).redefine or (), is_other_version=is_other_version
+        )
 
     def differences(self, program: str) -> list[str]:
         """Return the reasons why the running service has to be restarted."""

@@ -24,6 +24,7 @@ from ...module_utils.service import states
 from ...module_utils.service.defining import upgrade
 from ...module_utils.service.defining.replacement import Run, find_mismatch
 from ...module_utils.service.running import readiness
+from ...module_utils.service.states import State
 from ...module_utils.service.stopping import permission
 from ...module_utils.service.stopping.conditions import Stop
 from ..common.windows_host import FILE, WindowsHost
@@ -116,8 +117,8 @@ class Replacement(WindowsService):
         super().__init__(host, params)
         self._other = ForeignService(host, params["replaces"], self._timeout_s, self._result)
 
-    def bring_to(self, state: str, cluster: ClusterClient | None) -> dict[str, t.Any]:
-        if not (self._is_node and state in ("started", "stopped") and self._config and self._program):
+    def bring_to(self, state: State, cluster: ClusterClient | None) -> dict[str, t.Any]:
+        if not (self._is_node and state in (State.STARTED, State.STOPPED) and self._config and self._program):
             hint = "Use it with kind: database, state: started or stopped, executable and config"
             raise ServiceError(
                 "only a service for a database node can replace another one", where="replaces", hint=hint
@@ -130,14 +131,14 @@ class Replacement(WindowsService):
         if runs and other_runs:
             hint = "Nothing was stopped. Stop and disable the one whose node does not answer"
             raise self._make_error(f"it runs, and so does {self._other.name}", hint)
-        if state == "started" and not other_runs:
+        if state == State.STARTED and not other_runs:
             return self._finish_take_over(cluster)
-        if state == "stopped" and other_runs:  # done before, perhaps by a run that was killed then
+        if state == State.STOPPED and other_runs:  # done before, perhaps by a run that was killed then
             self._registration.keep_task(is_wanted=False)
-            return super().bring_to("stopped", cluster)
+            return super().bring_to(State.STOPPED, cluster)
         files = self._server.files(required=not self._host.check_mode)
         self._refuse_unfit(files, cluster, is_stopped=not (runs or other_runs))
-        if state == "started":
+        if state == State.STARTED:
             self._take_over(files, cluster)
         else:
             self._give_back(files, cluster)
@@ -157,7 +158,7 @@ class Replacement(WindowsService):
                     "Nothing was started. Set eventstore_data_dir to the directory of the data",
                 )
         self._other.set_start_mode(services.DISABLED)
-        return super().bring_to("started", cluster)
+        return super().bring_to(State.STARTED, cluster)
 
     def _take_over(self, files: servers.Files, cluster: ClusterClient | None) -> None:
         other, machine = self._other, search.Machine(self._host)

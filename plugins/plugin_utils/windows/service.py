@@ -32,6 +32,7 @@ from ...module_utils.service.running import next_start, readiness
 from ...module_utils.service.starting.conditions import StartReason
 from ...module_utils.service.starting.joining import NodeExited
 from ...module_utils.service.starting.place import make_place
+from ...module_utils.service.states import Kind, State
 from ...module_utils.service.stopping import permission
 from ...module_utils.service.stopping.conditions import Stop
 from ...module_utils.service.stopping.peers import ClusterClient
@@ -57,17 +58,17 @@ SEEN_TIMEOUT_S = 10.0
 def refuse_unsupported(params: Params) -> None:
     """Raise ServiceError for a kind, a version or an option that Windows cannot have; none is ignored."""
     refuse_options(params, "arguments", "environment", "group")
-    version, is_node = params["version"], params["kind"] == "database"
+    version, is_node = params["version"], params["kind"] == Kind.DATABASE
     traits = server_traits.traits(version)
     # A service that is to be removed can be that of a later version.
-    can_be_service = traits.windows_service or params.get("wrapper") or params["state"] == "absent"
+    can_be_service = traits.windows_service or params.get("wrapper") or params["state"] == State.ABSENT
     if params["provider"] not in ("auto", "windows"):
         problem = f"provider is {params['provider']}, but this host is Windows"
     elif params["user"] and params["user"] not in services.ACCOUNTS:
         problem = f"user is {params['user']}, but on Windows it is {' or '.join(services.ACCOUNTS)}"
-    elif params["state"] == "reloaded" and not is_node:
+    elif params["state"] == State.RELOADED and not is_node:
         problem = "state is reloaded, but a manager cannot reload"
-    elif params["upgrade"] and params["state"] != "restarted":
+    elif params["upgrade"] and params["state"] != State.RESTARTED:
         problem = f"state is {params['state']}, but an upgrade is a restart"
     elif params.get("wrapper") and not is_node:
         problem = "wrapper is set, but a manager is a service itself"
@@ -110,7 +111,7 @@ class WindowsService:
         self._wrapper = script.check_path(params["wrapper"], where="wrapper") if params.get("wrapper") else ""
         self._config: str = params["config"] or ""
         self._timeout_s: float = params["timeout"]
-        self._is_node = params["kind"] == "database"
+        self._is_node = params["kind"] == Kind.DATABASE
         # A node exits with 0 to truncate its log, and Windows does not restart a service after that exit code.
         self._restarts_left = server_traits.traits(params["version"]).truncations if self._is_node else 0
         self._result = states.Outcome()
@@ -124,7 +125,7 @@ class WindowsService:
         # What net.exe gave, where it was run together with the installer.
         self._started: list[answers.Ran] = []
 
-    def bring_to(self, state: str, cluster: ClusterClient | None) -> dict[str, t.Any]:
+    def bring_to(self, state: State, cluster: ClusterClient | None) -> dict[str, t.Any]:
         """Bring the service to one of the states of es_service, and return the result of the task."""
         self._peers = cluster
         with self._opened:
@@ -137,16 +138,16 @@ class WindowsService:
     def name(self) -> str:
         return self._name
 
-    def enables(self, state: str) -> bool:
-        return state == "installed" and self._params["enabled"] is not False
+    def enables(self, state: State) -> bool:
+        return state == State.INSTALLED and self._params["enabled"] is not False
 
-    def look(self, state: str) -> states.Steps:
+    def look(self, state: State) -> states.Steps:
         self._server.prefetch(state, self._program, self._registration.parts if state in states.PRESENT else ())
         found = self._server.read()
         self._steps = states.choose_steps(state, is_up=found.state == services.RUNNING, runs=found.runs)
         self._staged = self._read_staged_files()
         self._files = self._read_files(state, self._staged)
-        if state == "absent" and not self._is_node and found.state is not None and not found.settings.is_deleted:
+        if state == State.ABSENT and not self._is_node and found.state is not None and not found.settings.is_deleted:
             self._require_program()
         self._result.warnings += self._files.planned.warnings
         self._node_files = WindowsNodeFiles(self._host, self._files.planned, self._peers, self._opened)
@@ -209,13 +210,13 @@ class WindowsService:
         if self.admission.may_discard:
             self.admission.wait_until_joined(self._explain_exit, self._watch_work())
 
-    def settle(self, result: states.Outcome, state: str) -> None:
+    def settle(self, result: states.Outcome, state: State) -> None:
         self._grant_rights()
         if self._steps.ends and not self._steps.stops:
             self._warn_of_orphans(self._files.planned)
-        with self.admission.let_in(result, runs=True) if state == "started" else contextlib.nullcontext():
+        with self.admission.let_in(result, runs=True) if state == State.STARTED else contextlib.nullcontext():
             self._apply_settings(state, self._files.planned)
-        if state == "absent" and result.changed:
+        if state == State.ABSENT and result.changed:
             self._node_files.forget()
 
     # -- its parts -----------------------------------------------------------------------------------------------------
@@ -272,9 +273,9 @@ class WindowsService:
         missing, self._missing_rights = self._missing_rights, {}
         self._registration.grant(missing)
 
-    def _read_files(self, state: str, staged: upgrade.StagedFiles | None) -> _Configurations:
+    def _read_files(self, state: State, staged: upgrade.StagedFiles | None) -> _Configurations:
         """Read the configuration in use, and that for the next start. Refuse an upgrade that has no rollback."""
-        required = state in ("started", "restarted") and not self._host.check_mode
+        required = state in (State.STARTED, State.RESTARTED) and not self._host.check_mode
         in_use = self._server.files(required=required and not staged)
         if not staged:
             return _Configurations(in_use, in_use)
@@ -287,12 +288,12 @@ class WindowsService:
         has_settings = self._is_node or self._missing_rights or self._params["user"] or self._params["enabled"] is False
         return not (has_settings or self._staged or self._node_files.is_mirrored or self._host.check_mode)
 
-    def _apply_settings(self, state: str, files: servers.Files) -> None:
+    def _apply_settings(self, state: State, files: servers.Files) -> None:
         """Bring the settings of a service to the state, where nothing is to be started."""
         registration, runs = self._registration, self._server.found.runs
-        if state == "stopped":
+        if state == State.STOPPED:
             registration.disable()
-        elif state == "absent":
+        elif state == State.ABSENT:
             registration.keep_task(is_wanted=False)
             self._uninstall(self._server.found)
         else:
@@ -303,7 +304,7 @@ class WindowsService:
             registration.keep(is_to_run=runs or self._is_new)
             if runs:
                 registration.keep_task(is_wanted=True)
-            if state == "started":
+            if state == State.STARTED:
                 self._check_running(files)
 
     def _explain_taken(self, files: servers.Files) -> str:
@@ -496,7 +497,7 @@ class WindowsService:
 
     def _restore_start_mode(self, mode: str) -> str:
         """Undo the disabling after a failed stop, unless the service is on its way down for good; say what it is."""
-        stays_down = self._server.found.state == services.STOP_PENDING and self._params["state"] != "restarted"
+        stays_down = self._server.found.state == services.STOP_PENDING and self._params["state"] != State.RESTARTED
         if mode and not stays_down and not self._change(services.set_start_mode(self._name, mode))[0].code:
             return "Its start type is as it was"
         return "It is disabled until it is started again"

@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.n
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.replay import Replay
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.context import AsNode, TaskContext
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import as_node, handover
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
@@ -47,7 +48,7 @@ def group(nodes: ModernNodes, path: str, **state: object) -> t.Any:
     return nodes.ask(nodes.leader(), f"/lab/subscriptions/{path}", "PUT", **sent).json()
 
 
-def prepare_stop(number: int, cluster: t.Any = (), play: str = "", **variables: str) -> str:
+def prepare_stop(number: int, cluster: t.Any = (), play: str = "", *, is_exempt: bool = False, **variables: str) -> str:
     """Do what es_service does before it stops this node, and return the warnings."""
     login = AdminLogin(password=str(variables.get("eventstore_admin_password", ADMIN[1])))
     operator = switchover.Operator(variables, SimpleNamespace(template=lambda value: value), login)
@@ -55,7 +56,7 @@ def prepare_stop(number: int, cluster: t.Any = (), play: str = "", **variables: 
     given = {"endpoints": ENDPOINTS, "cluster_size": 3, "tls": trust, "wait": 2, **dict(cluster)}
     leaving = ["n1", "n2", "n3"] if "override" in given else []
     batch = switchover.Batch(leaving, "db", play)
-    return " ".join(switchover.hand_over(given, f"n{number}", operator, leaving, batch).warnings)
+    return " ".join(switchover.hand_over(given, f"n{number}", operator, leaving, batch, is_exempt=is_exempt).warnings)
 
 
 def replay(nodes: ModernNodes, name: str, **how: t.Any) -> tuple[range, int]:
@@ -72,7 +73,7 @@ def test_the_leader_stays_while_a_group_would_skip_events(nodes: ModernNodes) ->
     with pytest.raises(EventStoreError, match="subscription-would-skip"):
         prepare_stop(follower, {"override": "cluster1", "wait": 0})
     assert prepare_stop(follower) == ""
-    assert prepare_stop(leader, {"override": "cluster1", "hold": "restore", "is_playbooks_hold": True}) == ""
+    assert prepare_stop(leader, {"override": "cluster1"}, is_exempt=True) == ""
     assert "were not checked" in prepare_stop(leader, eventstore_admin_password="")
     assert (nodes.leader(), group(nodes, "$all/billing")["waiting"]) == (leader, 50)
 
@@ -87,10 +88,9 @@ def test_the_leader_stays_while_a_group_would_skip_events(nodes: ModernNodes) ->
 
 def prepare_as_node(nodes: ModernNodes, number: int, *, is_known: bool = True, **given: object) -> dict[str, t.Any]:
     """Do what the module does before it stops this node, with its certificate or without one."""
-    settings = {"host": "here", "leaving": [], "batch": [], "may_skip": [], "unfiltered": [], **given}
     cluster = {"name": "c", "endpoints": [f"{ip}:2113" for ip in IPS], "cluster_size": 3, "wait": 2.0}
     cluster["tls"] = {"ca": authority().certificate_pem.decode()}
-    peers = ClusterClient(cluster, as_node={**settings, "is_exempt": False, "is_decided": False})
+    peers = ClusterClient(cluster, context=TaskContext(as_node=AsNode("here", **given)))
     files = nodes.files(number)
     if is_known:
         peers.introduce((str(files["CertificateFile"]), str(files["CertificatePrivateKeyFile"]), ""))

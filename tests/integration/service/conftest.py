@@ -15,7 +15,7 @@ from pathlib import Path
 import psutil
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.internal_options import fold
+from tests.doubles.service_tasks import make_task
 
 STAND_IN = Path(__file__).with_name("stand_in.py")
 LAST_BYTES = itertools.count(1)
@@ -71,7 +71,7 @@ class Place:
         return self.ip.replace(".61.", f".{63 + number}.")
 
     def run(self, args: dict[str, t.Any], state: str = "started", **options: t.Any) -> dict[str, t.Any]:
-        return self.run_module("es_service", fold({**args, "state": state}), **options)
+        return self.run_module("es_service", make_task({**args, "state": state}), **options)
 
     def processes(self) -> list[psutil.Process]:
         """Everything that runs out of this test's directory."""

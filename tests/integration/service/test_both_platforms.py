@@ -24,6 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import guard
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import WindowsService
 from tests.doubles.database import Database
+from tests.doubles.service_tasks import make_task
 from tests.doubles.windows import services
 from tests.integration.windows import test_registration as simulated
 from tests.support.lab_site import wait_for
@@ -100,6 +101,7 @@ class Windows(Machine):
         params = {name: spec.get("default") for name, spec in task.ARGUMENTS.items()} | arguments
         params |= {"name": "es", "kind": "database", "state": state, "version": simulated.OLD, "timeout": 120}
         params |= {"config": simulated.CONFIG, "executable": simulated.PROGRAMS[simulated.OLD]}
+        params = make_task(params)
         try:
             WindowsService(WindowsHost(t.cast("t.Any", self._node), "one", False), params).bring_to(
                 state, task.make_peers(params)
@@ -229,7 +231,7 @@ def test_a_running_node_is_held_only_with_its_stop(machine: Machine, monkeypatch
         assert machine.bring("stopped", hold="patch") == ("claim-blocked",)
     assert (holds.read_hold(config), machine.list_processes()) == (None, running)
 
-    assert machine.bring("stopped", hold="patch", override="c", hold_arguments={"a": 1, "b": ""}) == ()
+    assert machine.bring("stopped", hold="patch", override="c", hold_arguments={"a": "1"}) == ()
     hold = holds.read_hold(config)
     assert hold
     assert (hold.operation, hold.owner, hold.arguments) == ("patch", "me", {"a": "1"})

@@ -17,6 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.context import TaskContext
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import peer_trial, peer_verdict
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import discovery
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
@@ -83,7 +84,7 @@ class Hosts(ModernNodes):
 
         def work(number):
             def run(given):
-                if "step" in given:
+                if TaskContext.read(given).step:
                     return {"verdict": peer_trial.ask_before_reload(self.look(number))}
                 meanwhile(number)
                 if not is_check:

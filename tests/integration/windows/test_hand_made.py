@@ -30,6 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.pla
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.services import build_service_arguments
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import task as software_task
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import task as service_task
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.context import TaskContext
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy.adopted_inventory import format_inventory
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import deploy
@@ -162,7 +163,9 @@ class Site:
     def deploy(self) -> None:
         task = self._task
         deploy.bring(task, has_software=True, has_files=True)
-        for service in build_service_arguments(task.plan, task.host_plan, state="started", redefine=["all"]):
+        for service in build_service_arguments(
+            task.plan, task.host_plan, state="started", internal=TaskContext(["all"]).to_option()
+        ):
             self.run_step("es_service", service)
 
     def run_step(self, name: str, arguments: t.Any, **_how: t.Any) -> Values:

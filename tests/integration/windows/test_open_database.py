@@ -15,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import installed
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import WindowsService
+from tests.doubles.service_tasks import make_task
 from tests.doubles.windows import registry, services, software
 from tests.doubles.windows.machine import Machine
 from tests.integration.windows import by_hand
@@ -112,7 +113,7 @@ def test_a_program_in_another_directory_does_not_leave_the_default_db_behind(
         machine.put(f"{home}\\{program}", b"3.4.0")
     params = {**TASK, "kind": "manager", "version": "3.4.0", "config": f"{by_hand.CONFIG}\\manager.yaml"}
     params |= {"executable": f"{home}\\{software.NAMES[1]}", "redefine": ["all"], "writable": []}
-    service = WindowsService(Direct(machine).host(check_mode=True), params)
+    service = WindowsService(Direct(machine).host(check_mode=True), make_task(params))
     if db:
         assert service.bring_to("restarted", None)["changed"]
     else:

@@ -14,6 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import WindowsService
+from tests.doubles.service_tasks import make_task
 from tests.doubles.windows import rights, services, shells, tasks
 from tests.doubles.windows.action import WithoutTask
 from tests.doubles.windows.machine import Machine
@@ -52,7 +53,7 @@ class Node(WithoutTask):
         params = {name: spec.get("default") for name, spec in ARGUMENTS.items()}
         params |= {"name": "es", "kind": "database", "state": state, "version": version, "config": CONFIG}
         params |= {"executable": PROGRAMS[version], **more}
-        return WindowsService(WindowsHost(t.cast("t.Any", self), "one", check), params).bring_to(state, None)
+        return WindowsService(WindowsHost(t.cast("t.Any", self), "one", check), make_task(params)).bring_to(state, None)
 
     @property
     def service(self) -> services.Service:

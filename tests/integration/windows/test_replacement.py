@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import preflight, search
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.replacement import Replacement
 from tests.doubles.database import Database
+from tests.doubles.service_tasks import make_client
 from tests.doubles.windows import registry, services
 from tests.doubles.windows.wrappers import NSSM
 from tests.integration.windows.test_registration import CONFIG, DATA, NEW, OLD, PROGRAMS, Node
@@ -121,9 +122,7 @@ def test_a_held_node_and_data_that_are_not_whole_or_not_the_clusters_are_not_exc
     Database(data).write(100)
     endpoints = [{"name": f"es{number}/database", "address": f"{IP}:{number}"} for number in (1, 3)]
     restored = {endpoint["name"]: "/restored@then" for endpoint in endpoints}
-    refuse(
-        "stopped", "one from before a restore", ClusterClient({"name": "c", "endpoints": endpoints, "data": restored})
-    )
+    refuse("stopped", "one from before a restore", make_client({"name": "c", "endpoints": endpoints, "data": restored}))
     (data / "writer.chk").unlink()
     refuse("stopped", "has no database")
     for name in (".restore-", "before-restore-"):

@@ -10,18 +10,23 @@ from types import SimpleNamespace
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.action import es_service
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.context import TaskContext
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.survey import Question
 
 QUESTION = Question(3, 1, ["/etc/db.yaml"], ["/db"], [], {})
 
 
-def run(arguments: dict[str, object], *, async_s: int = 0, **variables: object) -> list[dict[str, t.Any]]:
-    """Return the arguments of each run of a module whose node is empty, and finds no quorum."""
+def run(arguments: dict[str, object], *, async_s: int = 0, **variables: object) -> list[TaskContext]:
+    """Return the context of each run of a module whose node is empty, and finds no quorum."""
     sent = []
 
     def run_module(given: dict[str, t.Any], **_how: object) -> dict[str, object]:
-        sent.append(dict(given))
-        return {"failed": True, "question": asdict(QUESTION)} if given.get("survey") == {} else {"changed": True}
+        sent.append(context := TaskContext.read(given))
+        return (
+            {"failed": True, "question": asdict(QUESTION)}
+            if context.may_ask and context.others is None
+            else {"changed": True}
+        )
 
     given = {"name": "es", "executable": "/opt/node", **arguments}
     task = SimpleNamespace(args=given, check_mode=False, async_val=async_s, delegate_to=None, get_path=str)
@@ -47,14 +52,14 @@ def test_the_module_runs_again_with_the_answer(
 ) -> None:
     monkeypatch.setattr(es_service.survey, "answer", lambda _action, own, asked: {own: asked == QUESTION})
     first, second = run(arguments, async_s=async_s)
-    assert first.get("step") == ("rehearse" if async_s else None)
-    assert (second["survey"], second.get("step")) == ({"others": {"es1": True}}, None)
+    assert first.step == ("rehearse" if async_s else None)
+    assert (second.others, second.step) == ({"es1": True}, None)
 
 
-@pytest.mark.parametrize("arguments", [{"state": "stopped"}, {"cluster": {"data": {"es2/db": False}}}])
+@pytest.mark.parametrize("arguments", [{"state": "stopped"}, TaskContext(data={"es2/db": False}).add_to({})])
 def test_no_host_is_visited_for_a_stop_or_after_preflight(arguments: dict[str, object]) -> None:
     (only,) = run(arguments)
-    assert "survey" not in only
+    assert not only.may_ask
 
 
 def test_a_playbook_passes_on_the_hosts_that_leave_or_were_replaced(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -64,5 +69,5 @@ def test_a_playbook_passes_on_the_hosts_that_leave_or_were_replaced(monkeypatch:
     hostvars = {"es1": {"preflight_look": {"deployed": {"shut_out": ["10.0.0.9"]}}}}
     arguments = {"state": "stopped", "cluster": {"endpoints": [{"host": "es1"}]}}
     (only,) = run(arguments, hostvars=hostvars, preflight_plan={"hosts": hosts})
-    assert only["cluster"]["gone"] == ["10.0.0.2"]
-    assert only["cluster"]["shut_out"] == {"deny": ["10.0.0.8", "10.0.0.9"], "admit": ["10.0.0.1"]}
+    assert only.gone == ["10.0.0.2"]
+    assert only.shut_out == {"deny": ["10.0.0.8", "10.0.0.9"], "admit": ["10.0.0.1"]}

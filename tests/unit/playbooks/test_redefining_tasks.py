@@ -21,7 +21,7 @@ WRITE_THE_CONFIGURATION = {"site", "start", "promote"}  # start: only the files 
 
 def test_each_start_says_what_it_may_redefine() -> None:
     starts = [task for task in TASKS if task.module == "es_service" and task.args.get("state") != "absent"]
-    unsaid = {str(task.path.relative_to(ROOT)) for task in starts if "redefine" not in task.args}
+    unsaid = {str(task.path.relative_to(ROOT)) for task in starts if "internal" not in task.args}
     assert unsaid == {"playbooks/windows_live_check.yml"}  # which installs a service of its own
 
 

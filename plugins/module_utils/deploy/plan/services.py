@@ -37,7 +37,7 @@ class ServiceCall(t.TypedDict, total=False):
     wrapper: str
     start_empty: bool
     upgrade: t.Mapping[str, object]
-    redefine: list[str]
+    internal: t.Mapping[str, str]  # a TaskContext
 
 
 def build_config_entries(machine: MachinePlan, suffix: str = "", directory: str = "") -> list[dict[str, t.Any]]:

@@ -107,6 +107,6 @@ def build_manager_removals(look: HostState, planned: ServiceCall) -> list[Servic
 
 
 def _build_removal(kind: str, planned: ServiceCall) -> ServiceCall:
-    shared = ("provider", "version", "user", "group", "run_dir", "timeout", "executable", "cluster")
+    shared = ("provider", "version", "user", "group", "run_dir", "timeout", "executable", "cluster", "internal")
     given = t.cast("ServiceCall", {key: value for key, value in planned.items() if key in shared})
     return {**given, "kind": kind, "state": "absent"}

@@ -28,7 +28,7 @@ class ManagerControl(Control):
             cluster=found.make_peers(request, signal.alarm),
             check_mode=request.check_mode,
             enabled=request.enabled,
-            is_rehearsal=request.is_rehearsal,
+            is_rehearsal=request.context.is_rehearsal,
             survey=request.make_survey(),
         )
         self._found, self._request = found, request
@@ -63,5 +63,5 @@ class ManagerControl(Control):
                 self.measure_work,
                 was_started=was_started,
                 wait_s=self._request.cluster.wait,
-                is_new=is_younger(self._main, self._request.run_s),
+                is_new=is_younger(self._main, self._request.context.run_s),
             )

@@ -12,6 +12,7 @@ from ..running import data
 from ..running.neighbours import Neighbours
 from ..starting import admission
 from ..starting.conditions import StartReason
+from ..states import Kind
 from ..units import foreign_services
 
 if t.TYPE_CHECKING:
@@ -28,7 +29,7 @@ class LinuxNodeFiles:
     def __init__(self, running: ServiceProcesses, *, verifies: bool = False) -> None:
         """``verifies``: the first look reads all chunks. A node joins before it finds a wrong checksum."""
         self._running, self._verifies = running, verifies
-        self.keeps_down = running.definition.kind == "manager"
+        self.keeps_down = running.definition.kind == Kind.MANAGER
 
     def look(self, occasion: StartReason) -> list[Node]:
         pids = self._running.pids()

@@ -18,6 +18,7 @@ from ...config.effective import DEFAULT, Effective
 from ...host import accounts, procfs
 from ...host.files import locations
 from ..running import process_tree, readiness
+from ..states import Kind
 from ..units import unit_start
 
 if t.TYPE_CHECKING:
@@ -52,7 +53,7 @@ def find(
     problems = running.provider.obstacles(check_mode=check_mode)
     problems += _check_program(definition, check_mode=check_mode)
     # What is not stopped before is in the way, but for nodes that outlived a manager: the next one adopts them.
-    is_manager = definition.kind == "manager"
+    is_manager = definition.kind == Kind.MANAGER
     own = {pid for pid in running.pids() if stops or (is_manager and not process_tree.is_manager(pid))}
     nodes = running.list_planned_nodes()
     problems += _check_ports(running, nodes, own)
@@ -160,7 +161,7 @@ def _check_ports(running: ServiceProcesses, nodes: t.Sequence[Place], own: t.Con
     """Report the ports on which the manager or a node could not listen. The ``own`` processes free theirs."""
     name = running.definition.name
     problems = []
-    if running.definition.kind == "manager" and running.effective:
+    if running.definition.kind == Kind.MANAGER and running.effective:
         problems += readiness.find_port_obstacles(running.effective, name=name, config=running.config, own=own)
     for node in nodes:
         if node.effective:

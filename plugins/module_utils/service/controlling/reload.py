@@ -17,6 +17,7 @@ from ...common.wait import wait_until
 from ...host import procfs
 from ..providers import exit_reasons
 from ..providers.definition import provide_run_dir
+from ..states import Kind
 
 if t.TYPE_CHECKING:
     from ..running.processes import ServiceProcesses
@@ -33,7 +34,7 @@ def refuse(running: ServiceProcesses, pid: int | None) -> None:
     """Raise ServiceError if the service cannot reload."""
     definition = running.definition
     why = ""
-    if definition.kind == "manager" or not definition.traits.sighup_reloads:
+    if definition.kind == Kind.MANAGER or not definition.traits.sighup_reloads:
         why, hint = "only database nodes from 20.6.1 on reload", "Use state: restarted"
     elif pid is None:
         why, hint = "it does not run", "Use state: started"

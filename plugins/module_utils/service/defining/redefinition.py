@@ -24,6 +24,7 @@ from ..running import data, readiness
 from ..running.processes import ServiceProcesses
 from ..running.server_start import Start
 from ..starting.place import Place
+from ..states import Kind
 from ..units import unit_start
 
 # Without their values a server does not find or cannot read its data. See also Option.change.
@@ -197,7 +198,7 @@ def _is_permitted(path: Path, access: int, uid: int, groups: t.Container[int]) -
 def _find_other_database(running: ServiceProcesses, old: _Server, new: _Server) -> list[str]:
     """Report the databases that the nodes have open, or would open in the old way, and not in the new way."""
     pid = running.provider.pid()
-    in_use = data.used_by(pid) if pid and running.definition.kind == "database" else None
+    in_use = data.used_by(pid) if pid and running.definition.kind == Kind.DATABASE else None
     directories = [in_use] if in_use else [node.db for node in old.nodes if not node.in_memory]
     harms = []
     for directory in directories:

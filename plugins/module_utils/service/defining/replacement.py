@@ -24,6 +24,7 @@ from ..providers.definition import Definition
 from ..running import data
 from ..running.processes import ServiceProcesses
 from ..starting.place import Place, make_place
+from ..states import Kind, State
 from ..units import foreign_services, program_version
 from .upgrade import Change
 
@@ -111,7 +112,9 @@ def others(name: str, *, version: str, timeout_s: float) -> Others:
     if service.sharing:
         hint = f"Nothing was stopped. {OWN_SERVICE}"
         raise ServiceError(service.sharing, where="replaces", hint=hint, codes=["shared-service"], remedies=[ADOPT])
-    definition = Definition(name=name, kind="database", argv=tuple(service.start.command or [""]), timeout_s=timeout_s)
+    definition = Definition(
+        name=name, kind=Kind.DATABASE, argv=tuple(service.start.command or [""]), timeout_s=timeout_s
+    )
     return Others(
         definition,
         OthersProvider(definition),
@@ -315,7 +318,7 @@ def _read_directory_version(program: str) -> str:
 
 
 def replace_service(
-    own: ServiceProcesses, replaces: str, state: str, result: Outcome | None = None, **given: t.Any
+    own: ServiceProcesses, replaces: str, state: State, result: Outcome | None = None, **given: t.Any
 ) -> tuple[ServiceProcesses, Outcome]:
     """Let the service run the node of ``replaces`` (``started``), or give it back (``stopped``).
 
@@ -323,14 +326,14 @@ def replace_service(
     """
     their = others(replaces, version=own.options.version, timeout_s=own.definition.timeout_s)
     if not their.definition.program:
-        _refuse_service_without_node(their, is_back=state != "started")
-    old, new = (their, own) if state == "started" else (own, their)
+        _refuse_service_without_node(their, is_back=state != State.STARTED)
+    old, new = (their, own) if state == State.STARTED else (own, their)
     given = {**given, "enabled": True}
     previous = Control(old, **given)
     if not old.pids() and new.provider.pid() is not None:  # done before, perhaps by a run that was killed then
-        result = Control(new, **given).bring_to("started", result)
+        result = Control(new, **given).bring_to(State.STARTED, result)
         previous.install(result, present=None, enabled=False)
         return new, result
     new.previous = old
     exchange = Replacement(new, previous, old.definition.name, new.definition.name, **given)
-    return new, exchange.bring_to("restarted", result)
+    return new, exchange.bring_to(State.RESTARTED, result)

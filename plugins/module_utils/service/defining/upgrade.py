@@ -24,6 +24,7 @@ from ...host import activity
 from ...host.files import atomic
 from ..controlling.control import Control
 from ..running import process_tree, readiness
+from ..states import Kind
 from ..stopping.permission import Permission
 from ..stopping.rejoin import OthersAway
 from .secondary_indexes import LinuxDirectory, SecondaryIndexes
@@ -55,7 +56,7 @@ class Change(Control):
         """Raise ServiceError if the previous program could not be started again."""
         running = self._previous.running
         program = running.definition.program
-        if running.definition.kind == "manager" and running.effective:
+        if running.definition.kind == Kind.MANAGER and running.effective:
             program = running.effective.value("NodeExecutable") or program
         if not os.access(program, os.X_OK):
             raise ServiceError(

@@ -24,6 +24,7 @@ from ...host import accounts, procfs
 from ...host.files.notes import write
 from ...host.programs import Program
 from ..starting import boot
+from ..states import Kind
 from . import exit_reasons, keep_installed, restarter, systemd
 from .definition import Definition, Provider, open_own, provide_run_dir
 
@@ -171,7 +172,7 @@ class ProcessProvider(Provider):
         try:
             with open(open_own(self._output, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o644), "ab") as output:
                 record = self._write_record(_spawn(self._definition, output))
-                if record and self._definition.kind == "database":  # a manager restarts its nodes itself
+                if record and self._definition.kind == Kind.DATABASE:  # a manager restarts its nodes itself
                     _spawn_restarter(self._definition.name, self._make_order(record), output)
         except OSError as error:
             raise ServiceError(f"cannot be started: {error}", where=self._definition.argv[0]) from error
@@ -231,7 +232,7 @@ def follow_record(request: ServiceOptions) -> ServiceOptions:
     if record is None:
         return request
     if not keep_installed.keeps_command(
-        request.redefine or (), is_other_version=keep_installed.is_other_version(request, record.argv)
+        request.context.redefine or (), is_other_version=keep_installed.is_other_version(request, record.argv)
     ):
         return request
     followed = keep_installed.follow_command(request, record.argv)

@@ -17,6 +17,7 @@ from pathlib import Path
 from ...common import server_traits
 from ...common.errors import ServiceError
 from ...host.files.directories import give, keep
+from ..states import Kind
 
 if t.TYPE_CHECKING:
     from ..states import Outcome
@@ -36,7 +37,7 @@ class Definition:
     """
 
     name: str
-    kind: str
+    kind: Kind
     argv: tuple[str, ...] = ()
     environment: t.Mapping[str, str] = field(default_factory=dict)
     user: str | None = None
@@ -74,7 +75,7 @@ class Definition:
     @property
     def own_dir(self) -> Path | None:
         """The directory below ``run_dir`` that the service itself writes to; all else there is the provider's."""
-        return self.run_dir / self.name if self.kind == "manager" else None
+        return self.run_dir / self.name if self.kind == Kind.MANAGER else None
 
     @property
     def reload_mark(self) -> Path:
@@ -99,7 +100,7 @@ class Definition:
     @property
     def is_dotnet(self) -> bool:
         """True for a node from 20.6 on: a .NET program, which handles signals and locks its database."""
-        return self.kind == "database" and not self.traits.managers
+        return self.kind == Kind.DATABASE and not self.traits.managers
 
     @property
     def config(self) -> str:
@@ -113,11 +114,11 @@ class Definition:
 
         A manager starts its nodes in the directory of the executable, too; itself it needs none.
         """
-        return os.path.dirname(self.program) if self.kind == "database" and self.argv else "/"
+        return os.path.dirname(self.program) if self.kind == Kind.DATABASE and self.argv else "/"
 
     @property
     def title(self) -> str:
-        return {"manager": "Event Store Manager", "database": "Event Store database node"}[self.kind]
+        return {Kind.MANAGER: "Event Store Manager", Kind.DATABASE: "Event Store database node"}[self.kind]
 
 
 class Provider(t.Protocol):

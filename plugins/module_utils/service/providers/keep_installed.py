@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Lets a task work with a service as it is installed, although the inventory may name another version or account.
 
-The option ``redefine`` lists the parts of the service that the task may change. For all others, the installed values
-take the place of the task's arguments.
+``TaskContext.redefine`` lists the parts of the service that the task may change. For all others, the installed
+values take the place of the task's arguments.
 """
 
 from __future__ import annotations
@@ -13,12 +13,12 @@ from dataclasses import replace
 from pathlib import PurePosixPath
 
 from ...common.versions import parse_release
+from ..states import Part, State
 
 if t.TYPE_CHECKING:
     from ..request import ServiceOptions
 
-ALL, VERSION, ENVIRONMENT, DIRECTORIES = "all", "version", "environment", "directories"
-PARTS = (ALL, VERSION, ENVIRONMENT, DIRECTORIES)
+ALL, VERSION, ENVIRONMENT, DIRECTORIES = Part.ALL, Part.VERSION, Part.ENVIRONMENT, Part.DIRECTORIES
 NODE_EXECUTABLE = "--node-executable"
 LIBRARY_PATH = "LD_LIBRARY_PATH"
 _JAVASCRIPT_LIBRARY = "libjs1.so"
@@ -60,12 +60,12 @@ def add_library_path(environment: t.Mapping[str, str], executable: str) -> dict[
 
 def keeps_anything(request: ServiceOptions) -> bool:
     """Tell whether a task leaves any part of an installed service as it is."""
-    if request.redefine is None or ALL in request.redefine:
+    if request.context.redefine is None or ALL in request.context.redefine:
         return False
-    return not (request.upgrade or request.replaces or request.state == "absent")
+    return not (request.upgrade or request.replaces or request.state == State.ABSENT)
 
 
-def keeps_command(parts: t.Collection[str], *, is_other_version: bool) -> bool:
+def keeps_command(parts: t.Collection[Part], *, is_other_version: bool) -> bool:
     """Tell whether a service without a unit keeps its command line and its account.
 
     Only a start can change these, so a deployment leaves them pending, like the environment.
@@ -77,7 +77,7 @@ def keeps_command(parts: t.Collection[str], *, is_other_version: bool) -> bool:
 
 def follow_unit(request: ServiceOptions, unit: Installed) -> tuple[ServiceOptions, bool]:
     """Return the request with the values of the unit, and whether it changes any part of the unit."""
-    parts = request.redefine or ()
+    parts = request.context.redefine or ()
     followed = replace(request, user=unit.user, group=unit.group)
     if VERSION in parts and is_other_version(request, unit.command):
         return followed, True  # another version may need other variables and directories

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from ...common.errors import EventStoreError, Playbook, Problem, Remedy
 from ...config.plan_types import InspectedMachine, ServicePlan
+from ..states import Kind
 from . import exit_reasons, systemd
 from .definition import Definition
 
@@ -40,7 +41,7 @@ def explain_stopped_nodes(nodes: t.Mapping[str, t.Mapping[str, t.Any]], start: P
 def _read_output(machine: InspectedMachine, service: ServicePlan, kind: str) -> str:
     from . import daemon  # rarely used
 
-    definition = Definition(service["service"], kind, run_dir=Path(machine["run_dir"]))
+    definition = Definition(service["service"], Kind(kind), run_dir=Path(machine["run_dir"]))
     try:
         return (systemd.UnitProvider if systemd.runs(machine["provider"]) else daemon.ProcessProvider)(
             definition

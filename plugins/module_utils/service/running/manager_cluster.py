@@ -103,7 +103,7 @@ class ManagerCluster:
 
     def _complete_cluster(self, request: ServiceOptions) -> ClusterOptions:
         """Return the option ``cluster`` with what was found."""
-        endpoints = self.list_endpoints((request.as_node or {}).get("host", ""))
+        endpoints = self.list_endpoints(request.host)
         return request.cluster.complete(request.name, endpoints, self.size or None)
 
     def list_endpoints(self, host: str) -> list[dict[str, str]]:

@@ -34,13 +34,13 @@ def prepare(peers: ClusterClient, stop: conditions.Stop, *, is_check: bool) -> d
     if not (own and cluster.is_modern):
         return {}
     needs_password = peers.tls is not None and not peers.sizes(cluster)
-    peers.targets = [replace(target, host=given["host"]) if target in own else target for target in peers.targets]
+    peers.targets = [replace(target, host=given.host) if target in own else target for target in peers.targets]
     planned = preparation.PlannedStop(
-        host=given["host"],
-        leaving=given["leaving"],
-        batch=given["batch"],
+        host=given.host,
+        leaving=given.leaving,
+        batch=given.batch,
         is_forced=bool(peers.override),
-        is_exempt=given["is_exempt"],
+        is_exempt=given.is_exempt,
         wait_s=peers.wait_s,
         whole=peers.whole,
         is_check=is_check,
@@ -48,9 +48,9 @@ def prepare(peers: ClusterClient, stop: conditions.Stop, *, is_check: bool) -> d
     )
 
     def decide(protect: preparation.Protect) -> list[str]:
-        return [] if given["is_decided"] else protect() or []
+        return [] if given.is_decided else protect() or []
 
-    caller = preparation.Caller(given["may_skip"], given["unfiltered"])
+    caller = preparation.Caller(given.may_skip, given.unfiltered)
     handed = preparation.prepare(planned, planned.await_turn(look), look, peers.node_tls, caller, decide)
     return {
         "warnings": list(handed.warnings),

@@ -4,9 +4,7 @@
 from __future__ import annotations
 
 import typing as t
-from dataclasses import dataclass, field, fields, replace
-
-from ...common.playbooks.table import Operation
+from dataclasses import dataclass, fields, replace
 
 
 class Servers(t.TypedDict, total=False):
@@ -37,28 +35,13 @@ class ClusterOptions:
     break_lease: str = ""
     release_hold: bool = False
     # The operation, and who runs it
-    owner: str = ""
-    maintenance: bool = False
     hold: str = ""
-    is_playbooks_hold: bool = False
-    hold_arguments: t.Mapping[str, t.Any] = field(default_factory=dict)
-    hold_limit: str = ""
-    hold_owner: str = ""
-    # What the play has seen
-    data: t.Mapping[str, object] = field(default_factory=dict)
-    starting: t.Sequence[str] = ()
-    corrupt: t.Sequence[str] = ()
-    gone: t.Sequence[str] = ()  # the addresses of the hosts that leave, or are declared lost
-    shut_out: t.Any = None  # a Change of providers/shut_out.py
+    owner: str = ""
 
     @classmethod
     def parse(cls, given: t.Mapping[str, t.Any]) -> ClusterOptions:
         """Read the option, in which a key without a value means its default."""
         return cls(**{each.name: given[each.name] for each in fields(cls) if given.get(each.name) is not None})
-
-    @property
-    def operation(self) -> Operation:
-        return Operation(self.hold, self.is_playbooks_hold)
 
     def complete(self, name: str, endpoints: t.Sequence[t.Any], cluster_size: int | None) -> ClusterOptions:
         """Add what was found on the host. What the task gives wins."""

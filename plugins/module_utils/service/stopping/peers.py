@@ -13,6 +13,7 @@ from ...common.http.sweep import Access, Request, Sweeper
 from ...common.untrusted_input import parse_json
 from ...config.certificates import loading
 from ...database.identity import NodeData
+from ..context import TaskContext
 from . import conditions
 from .cluster_options import ClusterOptions
 from .lease import LeaseClient
@@ -30,9 +31,7 @@ class ClusterClient:
     """The queries to the nodes that the option ``cluster`` names. ``given`` is that option, parsed or not.
 
     ``alarm``: signal.alarm, in a process that may be killed if it is paused before a stop; the caller then sets it
-    to 0. ``data``: what the play has seen of each node's data. ``starting``: the hosts that it starts now.
-    ``as_node``: the option of that name. ``node_tls``: trusts the CAs like ``tls``, and shows the node's certificate.
-    ``is_handler``: messages are for an operator's own task, and name no variable of the playbooks.
+    to 0. ``node_tls``: trusts the CAs like ``tls``, and shows the node's certificate.
     ``is_rehearsal``: the real run follows at once, so it is left to that to watch the logs.
     """
 
@@ -41,28 +40,31 @@ class ClusterClient:
         given: ClusterOptions | t.Mapping[str, t.Any],
         alarm: t.Callable[[int], object] = lambda _seconds: None,
         *,
-        as_node: t.Mapping[str, t.Any] | None = None,
-        is_handler: bool = False,
-        is_rehearsal: bool = False,
+        context: TaskContext | None = None,
     ) -> None:
+        context = context or TaskContext()
         options = given if isinstance(given, ClusterOptions) else ClusterOptions.parse(given)
         self.name, self.size, self.whole = options.name, options.cluster_size or 0, options.whole
         self.targets = query.read_endpoints(options.endpoints, names=True) if options.endpoints else []
         self.override, self.new, self.break_lease = options.override, options.new, options.break_lease
-        self.data = {name: NodeData.parse(seen) for name, seen in options.data.items()}
-        self.starting, self.corrupt, self.gone = options.starting, options.corrupt, options.gone
-        self.alarm, self.as_node, self.shut_out = alarm, as_node, options.shut_out
-        self.owner, self.operation, self.release_hold = options.owner, options.operation, options.release_hold
-        self.hold_arguments = _select_given(options.hold_arguments)
-        self.hold_limit, self.hold_owner = options.hold_limit, options.hold_owner
-        self.maintenance, self.is_rehearsal = options.maintenance, is_rehearsal
+        self.data = {name: NodeData.parse(seen) for name, seen in context.data.items()}
+        self.starting, self.corrupt, self.gone = context.starting, context.corrupt, context.gone
+        self.alarm, self.as_node, self.shut_out = alarm, context.as_node, context.shut_out
+        self.owner, self.operation, self.release_hold = (
+            options.owner,
+            context.name_operation(options.hold),
+            options.release_hold,
+        )
+        self.hold_arguments = context.hold_arguments
+        self.hold_limit, self.hold_owner = context.hold_limit, context.hold_owner
+        self.maintenance, self.is_rehearsal = context.is_maintenance, context.is_rehearsal
         self._sweeper = query.build_sweeper(options.tls)
         self.tls = self._sweeper.tls
         self.node_tls = query.build_sweeper(options.tls).tls
         self._sizes: dict[str, int | None] = {}  # with which each process runs
         self.settle_s, self.wait_s = options.settle, options.wait
         self.stall_s, self.calm_s = options.stall, options.calm
-        self._in_playbooks = "" if is_handler else _IN_PLAYBOOKS
+        self._in_playbooks = "" if context.reader else _IN_PLAYBOOKS  # a handler has no such variables
         _refuse_bad_values(options, self._in_playbooks)
 
     def introduce(self, identity: Identity) -> None:
@@ -121,10 +123,6 @@ class ClusterClient:
         """Make a client for the lease; None without managers. ``refused``: what a refusal begins with."""
         managers = [target.internal or target.address for target in self.targets if target.kind == view.MANAGER]
         return LeaseClient(managers, self.owner, cluster=self.name, refused=refused) if managers else None
-
-
-def _select_given(arguments: t.Mapping[str, t.Any]) -> dict[str, str]:
-    return {str(name): str(value) for name, value in arguments.items() if value not in ("", None)}
 
 
 def _refuse_bad_values(options: ClusterOptions, in_playbooks: str) -> None:

@@ -23,6 +23,7 @@ from ...host import mono, procfs
 from ..providers import systemd
 from ..running import discovery, process_tree, server_start
 from ..running.server_start import Start
+from ..states import Kind
 from . import foreign_services, foreign_unit, program_version, unit_name, unit_start
 
 if t.TYPE_CHECKING:
@@ -43,7 +44,7 @@ class Unit:
     pid: int | None
     start: Start
     stop_timeout_s: float = 0.0  # before which systemd would not kill the node
-    kind: str = "database"
+    kind: Kind = Kind.DATABASE
     written: Start | None = None  # what was read from the files alone
 
     @property
@@ -72,7 +73,7 @@ def find(name: str, *, retires: bool = False) -> Unit:
             raise ServiceError(
                 f"{unit} runs a scheduled job, not a server", where="name", remedies=[unit_name.LIST_UNITS]
             )
-        return Unit(name, None, start, parse_timeout(state["TimeoutStopUSec"]), kind="manager")
+        return Unit(name, None, start, parse_timeout(state["TimeoutStopUSec"]), kind=Kind.MANAGER)
     unit_name.refuse_wrong(name, None, retires=retires)
     pid = _find_node(unit)
     if pid:
@@ -185,7 +186,7 @@ def find_only_node() -> Unit:
         for name in systemd.list_installed_services() or names:
             with contextlib.suppress(ServiceError):
                 found.append(find(name))
-        found = [unit for unit in found if unit.kind == "database"]
+        found = [unit for unit in found if unit.kind == Kind.DATABASE]
     if len(found) != 1:
         raise ServiceError(f"expected one database node on this host, found {len(found) or 'none'}", hint=hint)
     return found[0]

@@ -12,6 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import Operation
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import defined_task
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.context import TaskContext
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 from tests.doubles.gossip.clusters import ask
@@ -19,8 +20,8 @@ from tests.doubles.gossip.clusters import ask
 
 def make_stop_request(*, check_mode: bool = False) -> MagicMock:
     """Return the request with which move_data stops a node that was down."""
-    cluster = MagicMock(hold="move_data", operation=Operation.of_playbook("move_data"), maintenance=False)
-    return MagicMock(state="stopped", check_mode=check_mode, timeout=0, cluster=cluster, replaces=None)
+    held = {"operation": Operation.of_playbook("move_data"), "context": TaskContext()}
+    return MagicMock(state="stopped", check_mode=check_mode, timeout=0, replaces=None, **held)
 
 
 def find_stopped_nodes(monkeypatch: pytest.MonkeyPatch, request: MagicMock, *seen: Stop) -> Stop:
@@ -61,7 +62,8 @@ def test_no_other_task_waits_for_the_exit(
         state=state,
         timeout=60,
         config="",
-        cluster=MagicMock(hold=hold, operation=Operation.of_playbook(hold), maintenance=maintenance),
+        operation=Operation.of_playbook(hold),
+        context=TaskContext(is_maintenance=maintenance),
     )
     assert find_stopped_nodes(monkeypatch, request, STARTING, EXITED) == STARTING
 

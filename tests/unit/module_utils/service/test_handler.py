@@ -33,9 +33,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.running
     readiness,
     restart_check,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Step
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_unit, installed
 from tests.doubles.database import Database
+from tests.doubles.service_tasks import make_task
 
 ADDRESS = Endpoint("127.0.0.1", 2113)
 OF_THREE = "ClusterSize: 3\nClusterDns: orders.invalid\n"
@@ -172,7 +174,7 @@ class Host:
             **more,
         }
         output = {"warn": self.warnings.append, "hide": list}
-        return task.run(SimpleNamespace(params=params, check_mode=check, _diff=False, written=(), **output))
+        return task.run(SimpleNamespace(params=make_task(params), check_mode=check, _diff=False, written=(), **output))
 
     def require_refusal(self, reason: str, state: str = "restarted") -> None:
         note = restart_check.recall(self.note)
@@ -374,7 +376,7 @@ def test_started_waits_until_the_node_has_caught_up_unless_a_repair_may_be_pendi
     assert wait.call_count == 2
 
 
-@pytest.mark.parametrize(("how", "is_check"), [({"check": True}, True), ({"step": "rehearse"}, True), ({}, False)])
+@pytest.mark.parametrize(("how", "is_check"), [({"check": True}, True), ({"step": Step.REHEARSE}, True), ({}, False)])
 def test_a_dry_run_does_not_move_the_leader(host: Host, how: dict[str, t.Any], is_check: bool) -> None:
     host.join_cluster()
     host.patch(control.as_node, "prepare", prepare := MagicMock(return_value={}))
@@ -400,7 +402,7 @@ def test_a_missing_openssl_is_named_and_not_taken_for_a_lost_quorum(host: Host) 
 
 def test_a_stop_takes_the_version_from_the_running_node(host: Host) -> None:
     host.installed = "24.10.15"
-    assert [host.run(state, step="discover")["version"] for state in ("stopped", "restarted")] == [
+    assert [host.run(state, step=Step.DISCOVER)["version"] for state in ("stopped", "restarted")] == [
         "24.10.14",
         "24.10.15",
     ]
@@ -631,7 +633,7 @@ def test_a_changed_configuration_is_a_pending_restart(host: Host) -> None:
 
 @pytest.mark.parametrize(
     ("how", "only_warns"),
-    [({}, False), ({"step": "rehearse"}, False), ({"check": True}, True), ({"cluster": {"override": "es"}}, True)],
+    [({}, False), ({"step": Step.REHEARSE}, False), ({"check": True}, True), ({"cluster": {"override": "es"}}, True)],
 )
 def test_the_peers_judge_the_certificate_before_a_restart(host: Host, how: dict[str, t.Any], only_warns: bool) -> None:
     host.join_cluster()
@@ -664,7 +666,7 @@ def test_the_controller_learns_the_place_of_the_node(host: Host, state: str, is_
     member = SimpleNamespace(state=state, is_master=state == "Leader", is_in_sync=state in ("Leader", "Follower"))
     found = replace(discovery.discover([1], []), member=member)
     host.patch(discovery, "discover", lambda *_node: found)
-    told = host.run(step="discover", cluster={"name": "orders", "tls": None})
+    told = host.run(step=Step.DISCOVER, cluster={"name": "orders", "tls": None})
     assert (told["is_leader"], told["is_in_cluster"], told["needs_password"]) == (
         state == "Leader",
         is_in_cluster,
@@ -698,7 +700,7 @@ def test_the_controller_learns_of_a_restarted_node_that_has_not_joined(host: Hos
 
 def test_a_stop_asks_the_program_if_the_node_does_not_tell_its_version(host: Host) -> None:
     host.patch(discovery, "ask_version", lambda *_node: "")
-    assert host.run("stopped", step="discover")["version"] == "24.10.14"
+    assert host.run("stopped", step=Step.DISCOVER)["version"] == "24.10.14"
 
 
 @pytest.mark.parametrize(("hold", "is_refused"), [("restore", True), ("repair", True), ("move_data", False)])

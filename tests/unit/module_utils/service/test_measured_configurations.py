@@ -27,6 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import keyed
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import installed_task, states
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.context import TaskContext
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import discovery, server_start
@@ -162,7 +163,9 @@ class Host:
         running = change.running_version or version
         told = {option.name.lower(): "" for option in option_set("database", running)} | {"clustersize": "1"}
         self._patch(discovery, "ask_node", lambda *_given: discovery.Answers(self._address, True, running, told))
-        request = ServiceOptions("node", state="restarted", version=version, step=states.REHEARSE, check_mode=True)
+        request = ServiceOptions(
+            "node", state="restarted", version=version, context=TaskContext(step=states.Step.REHEARSE), check_mode=True
+        )
         task = installed_task.Task(request, SimpleNamespace(hide=list, warn=print))
         return task.make_control().bring_to("restarted")
 

@@ -22,7 +22,7 @@ BUILTIN = "ansible.builtin."
 # Users can neither give nor read these.
 INTERNAL = {
     "es_gossip_facts": {"await_logs", "excused"},
-    "es_service": {"redefine", "handed_over", "is_alone", "is_outside"},
+    "es_service": {"handed_over", "is_alone", "is_outside"},
 }
 
 

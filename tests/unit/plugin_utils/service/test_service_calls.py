@@ -9,6 +9,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.context import TaskContext
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service import service_calls
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.service_calls import Consent, Intent
@@ -26,7 +27,7 @@ def build(intent: Intent, **consent: t.Any) -> t.Any:
 
 def test_by_default_a_stop_is_guarded_and_changes_no_unit() -> None:
     call = build(Intent("stopped"))
-    assert (call["name"], call["state"], call["redefine"]) == (NODE["service"], "stopped", [])
+    assert (call["name"], call["state"], TaskContext.read(call).redefine) == (NODE["service"], "stopped", [])
     assert call["cluster"]["endpoints"] == PLAN["cluster"]["endpoints"]
     assert not any(call["cluster"][key] for key in ("override", "new", "break_lease", "hold", "release_hold"))
     assert not call["start_empty"]
@@ -46,8 +47,8 @@ def test_consent_for_a_host_holds_only_there() -> None:
 
 
 def test_only_the_planned_version_may_be_declared_the_last_one() -> None:
-    assert build(Intent("started"), last_version=PLAN["version"])["redefine"] == ["version"]
-    assert build(Intent("started"), last_version="23.10.8")["redefine"] == []
+    assert TaskContext.read(build(Intent("started"), last_version=PLAN["version"])).redefine == ["version"]
+    assert TaskContext.read(build(Intent("started"), last_version="23.10.8")).redefine == []
 
 
 def test_a_unit_names_the_directories_that_have_the_data() -> None:
@@ -55,7 +56,7 @@ def test_a_unit_names_the_directories_that_have_the_data() -> None:
     unmoved = build(Intent("started", unmoved={planned: "/old", "/of/another/node": "/other"}))
     assert unmoved["writable"] == ["/old", *NODE["directories"][1:]]
     both = build(Intent("started", writable=["/old"]))
-    assert (both["writable"], both["redefine"]) == ([*NODE["directories"], "/old"], ["directories"])
+    assert (both["writable"], TaskContext.read(both).redefine) == ([*NODE["directories"], "/old"], ["directories"])
 
 
 def test_an_upgrade_names_the_previous_version_and_the_staged_files() -> None:

@@ -69,11 +69,10 @@ class Cluster(preparation.Caller):
             raise answer
         return answer
 
-    def stop(self, host: int, *others: int, check: bool = False, removes: bool = False, **given: object) -> HandedOver:
+    def stop(self, host: int, *others: int, **given: t.Any) -> HandedOver:
+        how = {name: given.pop(name) for name in ("check", "is_exempt", "maintenance") if name in given}
         batch = Batch([f"host{number}" for number in (host, *others)], "es")
-        return switchover.hand_over(
-            {"endpoints": [], **given}, f"host{host}", self, (), batch, check=check, removes=removes
-        )
+        return switchover.hand_over({"endpoints": [], **given}, f"host{host}", self, (), batch, **how)
 
 
 @pytest.fixture
@@ -92,14 +91,11 @@ def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Cluster:
     ("hosts", "given", "is_checked"),
     [
         ([1], {}, True),
-        ([1], {"removes": True}, True),
+        ([1], {"is_exempt": True}, True),
         ([2, 1], {}, False),
         ([2], {"override": "c"}, False),
         ([2, 3], {"override": "c"}, True),
-        ([1], {"override": "c", "hold": "patch", "is_playbooks_hold": True}, True),
-        ([1], {"override": "c", "hold": "restore", "is_playbooks_hold": True}, False),
-        ([1], {"override": "c", "hold": "restore"}, True),
-        ([1], {"override": "c", "removes": True}, False),
+        ([1], {"override": "c", "is_exempt": True}, False),
     ],
 )
 def test_backlogs_are_checked_if_the_stop_ends_the_leadership(
@@ -148,7 +144,7 @@ def test_the_switchover_waits_for_what_the_stop_requires(
 def test_a_switchover_is_never_exempt_from_the_check_nor_made_in_a_dry_run(cluster: Cluster) -> None:
     cluster.successors = ["n2"]
     assert cluster.stop(1, check=True) == HandedOver(["first"])
-    done = cluster.stop(1, override="c", removes=True)
+    done = cluster.stop(1, override="c", is_exempt=True)
     assert (done.watched["elections"], done.after({"changed": True})) == (1, ["second", "third"])
 
 

@@ -15,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.host_updates import HostUpdates
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.patches import Updates
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.context import TaskContext
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.step import Task
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service import schedule
@@ -74,8 +75,12 @@ def test_a_host_without_updates_has_a_turn_only_for_a_reboot_or_the_operators_ta
 def test_the_stop_holds_the_nodes_and_needs_all_others(system: mock.Mock) -> None:
     patch.stop(make(eventstore_reset_connections=False))
     call = system.run_step.call_args.args[1]
-    assert (call["state"], call["redefine"], call["reset_connections"]) == ("stopped", [], False)
-    assert (call["cluster"]["hold"], call["cluster"]["maintenance"], call["cluster"]["override"]) == ("patch", True, "")
+    assert (call["state"], TaskContext.read(call).redefine, call["reset_connections"]) == ("stopped", [], False)
+    assert (call["cluster"]["hold"], TaskContext.read(call).is_maintenance, call["cluster"]["override"]) == (
+        "patch",
+        True,
+        "",
+    )
 
 
 def test_a_host_with_a_node_of_another_cluster_is_not_stopped_by_the_entry_point(system: mock.Mock) -> None:

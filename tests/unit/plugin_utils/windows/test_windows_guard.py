@@ -13,12 +13,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows.answers import Ran
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import peers, permission
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import permission
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.claim import Claim
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.lease import LeaseHeld
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import guard
 from tests.doubles.gossip.answers import HEALTHY, REFUSED, node
+from tests.doubles.service_tasks import make_client
 from tests.unit.plugin_utils.windows.in_memory import MemoryHost
 
 NODES = [{"kind": "database", "address": f"10.0.0.{number}:2113"} for number in (1, 2, 3)]
@@ -75,7 +76,7 @@ def host(monkeypatch: pytest.MonkeyPatch, clock: list[float]) -> Host:
 
 
 def permit(host: Host, lease: Lease | None = None, stop: Stop = STOP, **given: t.Any) -> t.ContextManager[t.Any]:
-    cluster: t.Any = peers.ClusterClient({"name": "c", "endpoints": NODES, "cluster_size": 3, **given})
+    cluster: t.Any = make_client({"name": "c", "endpoints": NODES, "cluster_size": 3, **given})
     cluster.make_lease_client = lambda: lease
     return guard.permit(host, cluster, stop, hold_s=10)
 

@@ -17,7 +17,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Node, StartReason
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import servers
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.admission import (
     WindowsNodeFiles,
@@ -25,6 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.admissi
     refuse_foreign_start,
 )
 from tests.doubles.database import Database
+from tests.doubles.service_tasks import make_client
 from tests.doubles.windows.machine import Machine
 from tests.integration.windows.direct import Direct
 from tests.unit.plugin_utils.windows.in_memory import MemoryHost
@@ -38,7 +38,7 @@ def look(folder: Path, occasion: StartReason, db: str = "c:\\db", *, runs: bool 
         "database", "4.1.4", f"IntIp: 10.0.0.1\nExtIp: 10.0.0.1\nClusterSize: 3\nDb: {db}\n", CONFIG
     )
     files = servers.Files(effective, {}, {CONFIG: servers.Node(frozenset(), frozenset(), 3, effective)})
-    peers = ClusterClient({"name": "c", "endpoints": ENDPOINTS, "data": seen})
+    peers = make_client({"name": "c", "endpoints": ENDPOINTS, "data": seen})
     with contextlib.ExitStack() as opened:
         node_files = WindowsNodeFiles(Direct(Machine(folder)).host(), files, peers, opened)
         node_files.in_use = frozenset({peers.targets[0].address} if runs else ())
@@ -80,7 +80,7 @@ def plan_files(options: str) -> servers.Files:
 @contextlib.contextmanager
 def open_files(host: MemoryHost, options: str = DB, **cluster: t.Any) -> t.Iterator[WindowsNodeFiles]:
     host.add_directories("c:\\es")
-    peers = ClusterClient({"name": "c", "owner": "me", "endpoints": ENDPOINTS, **cluster}) if cluster else None
+    peers = make_client({"name": "c", "owner": "me", "endpoints": ENDPOINTS, **cluster}) if cluster else None
     with contextlib.ExitStack() as opened:
         yield WindowsNodeFiles(host, plan_files(options) if options else servers.Files(), peers, opened)
 

@@ -20,6 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+from tests.doubles.service_tasks import make_task
 from tests.unit.module_utils.service.providers.test_systemd_provider import Systemd
 
 Arguments = dict[str, t.Any]
@@ -74,7 +75,9 @@ class Host:
         params |= {"user": "daemon", "group": "daemon", "environment": {"DOTNET_gcServer": '"1" $a'}, **arguments}
         warn, hide = self.warnings.append, self.hidden.extend
         return task.run(
-            SimpleNamespace(params=params, check_mode=check, _diff=False, warn=warn, hide=hide, written=written)
+            SimpleNamespace(
+                params=make_task(params), check_mode=check, _diff=False, warn=warn, hide=hide, written=written
+            )
         )
 
     def read_units(self) -> dict[str, str]:

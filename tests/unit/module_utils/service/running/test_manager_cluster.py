@@ -9,6 +9,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import names
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.context import AsNode, TaskContext
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.catching_up import (
     wait_until_caught_up,
 )
@@ -22,7 +23,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.stoppin
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import parse_options
 from tests.doubles.gossip.answers import AWAY, HEALTHY, REFUSED, Network, cluster_of, status
 
-TASK = ServiceOptions("es", as_node={"host": "one"}, timeout=0, cluster=ClusterOptions(settle=1, wait=15))
+TASK = ServiceOptions(
+    "es", context=TaskContext(as_node=AsNode("one")), timeout=0, cluster=ClusterOptions(settle=1, wait=15)
+)
 OWN = (frozenset({Endpoint("10.0.0.1", 2112)}),)
 RUNNING, STOPPED, CHANGED = Stop("es", OWN, 3), Stop("es", ()), Stop("es", OWN, None)
 SEEDS = "DiscoverViaDns: false\nGossipSeed: ['10.0.0.2:30777']"

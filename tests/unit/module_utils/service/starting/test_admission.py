@@ -32,6 +32,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.states 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, node
+from tests.doubles.service_tasks import make_client
 from tests.doubles.waited_time import WaitedTime
 from tests.unit.module_utils.service.starting.test_start_conditions import (
     ALL_DOWN,
@@ -88,7 +89,7 @@ class Host:
 
     def admit(self, *, empty: bool = False, check: bool = False, alone: bool = False, **cluster: t.Any) -> Admission:
         given = {"name": "c", "endpoints": ENDPOINTS, "cluster_size": self.size, "data": BOTH, "wait": 2, "stall": 4}
-        peers = None if alone else ClusterClient(given | cluster)
+        peers = None if alone else make_client(given | cluster)
         return Admission(
             self, peers, service="es", version="5.0.11", is_manager=True, start_empty=empty, check_mode=check
         )
@@ -461,7 +462,7 @@ def test_the_directory_is_noted_even_if_the_mark_cannot_be_written_or_read(
 
 
 def test_the_members_are_the_nodes_with_all_their_addresses() -> None:
-    peers = ClusterClient({"name": "c", "starting": ["host1"]})
+    peers = make_client({"name": "c", "starting": ["host1"]})
     target = node(1, HEALTHY).target
     peers.targets = [target, replace(target, kind="manager"), replace(target, name="", host="b", internal=None)]
     assert [(each.name, each.addresses, each.is_starting) for each in describe_cluster(peers).members] == [

@@ -36,8 +36,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.startin
     Unanswered,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, node
+from tests.doubles.service_tasks import make_client
 
 ONE_DOWN = [node(1, HEALTHY), node(2, HEALTHY), node(3, REFUSED)]
 ALL_DOWN = [node(number, REFUSED) for number in (1, 2, 3)]
@@ -98,7 +98,7 @@ def decide(start: Start) -> ServiceError | None:
     sweeps = list(start.sweeps)
     given = {"name": "c", "endpoints": ENDPOINTS, "cluster_size": 3, "data": BOTH, "stall": 0.2, **start.cluster}
     options = {"service": "es", "version": "4.1.4", "is_manager": False, "start_empty": start.start_empty}
-    admission = Admission(t.cast("t.Any", Files()), ClusterClient(given), check_mode=start.is_check, **options)
+    admission = Admission(t.cast("t.Any", Files()), make_client(given), check_mode=start.is_check, **options)
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(query, "ask", lambda *_asked: sweeps.pop(0) if sweeps[1:] else sweeps[0])
         patch.setattr(election, "LONGEST_S", 0.02)
@@ -269,7 +269,7 @@ def test_a_manager_gets_its_new_node_only_when_the_others_have_quorum(
     files = MagicMock(keeps_down=True, look=lambda _occasion: nodes)
     given = {"name": "c", "endpoints": ENDPOINTS, "cluster_size": 3, "data": BOTH, "stall": 0.2}
     options = {"service": "es", "version": "4.1.4", "is_manager": True, "start_empty": False, "check_mode": False}
-    admission = Admission(files, ClusterClient(given), **options)
+    admission = Admission(files, make_client(given), **options)
     monkeypatch.setattr(query, "ask", lambda *_asked: ALL_DOWN)
     admission.decide(StartReason.START)
     with admission.let_in(Outcome()):
@@ -297,7 +297,7 @@ def test_a_node_that_is_in_sync_again_after_its_exits_keeps_its_data(
 ) -> None:
     monkeypatch.setattr(query, "ask", lambda *_asked: [*ONE_DOWN[:2], node(3, HEALTHY if is_back else REFUSED)])
     files = MagicMock(keeps_down=False, look=lambda _occasion: [SOUND])
-    peers = ClusterClient({"name": "c", "endpoints": ENDPOINTS, "cluster_size": 3})
+    peers = make_client({"name": "c", "endpoints": ENDPOINTS, "cluster_size": 3})
     admission = Admission(
         files, peers, service="es", version="4.1.4", is_manager=False, start_empty=True, check_mode=False
     )
@@ -520,7 +520,7 @@ def start_unseen(
     left = list(sweeps)
     monkeypatch.setattr(query, "ask", lambda *_asked: left.pop(0) if left[1:] else left[0])
     files = MagicMock(keeps_down=False, look=lambda _occasion: [own])
-    files.find_peers.return_value = ClusterClient({"endpoints": ENDPOINTS})
+    files.find_peers.return_value = make_client({"endpoints": ENDPOINTS})
     files.pose_question.return_value = Question(3, 1, [], [], [], {})
     options = {"service": "es", "version": "4.1.4", "is_manager": False, "start_empty": False, "check_mode": False}
     admission = Admission(files, None, survey=survey, **options)
@@ -593,7 +593,7 @@ def test_the_question_tells_of_the_other_nodes_of_a_manager(sibling: Node, has_d
 def test_what_preflight_has_seen_replaces_the_look_at_the_other_hosts(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(query, "ask", lambda *_asked: ALL_DOWN)
     files = MagicMock(keeps_down=False, look=lambda _occasion: [NEW])
-    peers = ClusterClient({"name": "c", "endpoints": ENDPOINTS, "data": {"n1": True, "n2": False}})
+    peers = make_client({"name": "c", "endpoints": ENDPOINTS, "data": {"n1": True, "n2": False}})
     options = {"service": "es", "version": "4.1.4", "is_manager": False, "start_empty": False, "check_mode": False}
     with pytest.raises(ServiceError) as refusal:
         Admission(files, peers, survey=Survey({}, "c"), **options).decide(START)

@@ -7,6 +7,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.context import AsNode, TaskContext
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import as_node
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
@@ -16,10 +17,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.stoppin
 def test_the_own_node_is_named_and_a_dry_run_stays_one(
     monkeypatch: pytest.MonkeyPatch, is_check: bool, override: str
 ) -> None:
-    given = {**dict.fromkeys(("leaving", "batch", "may_skip", "unfiltered"), ()), "host": "es1", "is_exempt": False}
-    given["is_decided"] = bool(override)
+    context = TaskContext(as_node=AsNode("es1", is_decided=bool(override)))
     peers = ClusterClient(
-        {"name": "orders", "endpoints": ["127.0.0.1:1", "127.0.0.2:1"], "override": override}, as_node=given
+        {"name": "orders", "endpoints": ["127.0.0.1:1", "127.0.0.2:1"], "override": override}, context=context
     )
     monkeypatch.setattr(peers, "sweep", MagicMock())
     monkeypatch.setattr(as_node.conditions, "find_stopped_nodes", lambda *_of: [MagicMock(target=peers.targets[1])])

@@ -32,6 +32,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.stoppin
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, info, manager, node, replay
+from tests.doubles.service_tasks import make_client
 from tests.doubles.waited_time import WaitedTime
 
 DATABASES = [{"kind": "database", "address": f"10.0.0.{number}:2113"} for number in (1, 2, 3)]
@@ -134,7 +135,7 @@ def lent(monkeypatch):
 def cluster(endpoints=DATABASES, **changes):
     given = {"name": "c", "endpoints": endpoints, "cluster_size": 3, "owner": "me"}
     times = {"settle": 0.05, "wait": 0.3, "stall": 0.2, "calm": 0.0}
-    return peers.ClusterClient({**given, **times, **changes})
+    return make_client({**given, **times, **changes})
 
 
 def permit(asked, members=NODE2, *, check_mode=False):
@@ -666,9 +667,7 @@ class Restart:
         endpoints = [{"kind": "database", "address": f"10.0.0.{number}:2113"} for number in range(1, size + 1)]
         endpoints += [{"kind": "manager", "address": "10.0.0.1:30778"}] if has_managers else []
         times = {"settle": 0.0, "wait": 5, "stall": 5, "calm": 0.0}
-        cluster = peers.ClusterClient(
-            {"name": "c", "endpoints": endpoints, "cluster_size": size, "owner": "me", **times}
-        )
+        cluster = make_client({"name": "c", "endpoints": endpoints, "cluster_size": size, "owner": "me", **times})
         cluster.alarm = self.calls.alarm
         return permission.permit(cluster, stop(2), hold_s=hold_s, check_mode=check)
 
@@ -816,7 +815,7 @@ def test_only_the_rollback_of_a_node_in_sync_needs_the_lease(sweeps, lent, seen,
 
 
 @pytest.mark.parametrize("waits", [False, True])
-@pytest.mark.parametrize("given", [{"maintenance": True}, {"whole": True, "hold": "patch"}])
+@pytest.mark.parametrize("given", [{"is_maintenance": True}, {"whole": True, "hold": "patch"}])
 def test_a_node_is_kept_down_only_while_the_others_have_quorum(sweeps, given, waits):
     sweeps[0][:] = [SECOND_DOWN]
     unstopped(**given, waits=waits).keep_down()
@@ -829,7 +828,7 @@ def test_a_node_is_kept_down_only_while_the_others_have_quorum(sweeps, given, wa
 def test_a_node_that_the_quorum_needs_is_kept_down_for_no_longer_than_an_election(sweeps, monkeypatch):
     clock, sweeps[0][:] = WaitedTime(monkeypatch), [ONLY_FIRST]
     with pytest.raises(ServiceError, match="no-majority"):
-        unstopped(maintenance=True, wait=300).keep_down()
+        unstopped(is_maintenance=True, wait=300).keep_down()
     assert clock.now == 15
 
 
@@ -838,10 +837,10 @@ def test_a_node_that_the_quorum_needs_is_kept_down_for_no_longer_than_an_electio
     [
         pytest.param({"hold": "repair"}, id="a repair, which the quorum may need"),
         pytest.param({"whole": True}, id="a stop that is repeated"),
-        pytest.param({"maintenance": True, "override": "c"}, id="a confirmed outage"),
-        pytest.param({"maintenance": True, "stop": Stop("es", ())}, id="only a manager"),
-        pytest.param({"maintenance": True, "endpoints": []}, id="no endpoints"),
-        pytest.param({"maintenance": True, "cluster_size": 1, "stop": replace(NODE2, cluster_size=1)}, id="single"),
+        pytest.param({"is_maintenance": True, "override": "c"}, id="a confirmed outage"),
+        pytest.param({"is_maintenance": True, "stop": Stop("es", ())}, id="only a manager"),
+        pytest.param({"is_maintenance": True, "endpoints": []}, id="no endpoints"),
+        pytest.param({"is_maintenance": True, "cluster_size": 1, "stop": replace(NODE2, cluster_size=1)}, id="single"),
     ],
 )
 def test_other_nodes_that_are_down_need_nobody(sweeps, given):
@@ -862,7 +861,7 @@ def test_the_larger_size_tells_whether_a_node_that_is_down_is_a_single_one(sweep
     sweeps[0][:] = [ONLY_FIRST]
     stop = replace(NODE2, cluster_size=in_files)
     with pytest.raises(ServiceError, match="no-majority"):
-        unstopped(maintenance=True, cluster_size=given, stop=stop, waits=False).keep_down()
+        unstopped(is_maintenance=True, cluster_size=given, stop=stop, waits=False).keep_down()
 
 
 # -- nodes that are in sync, and acknowledge no write ------------------------------------------------------------------
@@ -905,7 +904,7 @@ def test_a_follower_that_stands_still_is_away_for_maintenance(monkeypatch: pytes
     permit(cluster(cluster_size=5))
     permit(cluster(cluster_size=5, whole=True))  # it asks only that no node is away
     with pytest.raises(ServiceError, match=r"n5 is not in sync.*others-away"):
-        permit(cluster(cluster_size=5, maintenance=True))
+        permit(cluster(cluster_size=5, is_maintenance=True))
 
 
 @pytest.mark.parametrize("is_stalled", [False, True])
