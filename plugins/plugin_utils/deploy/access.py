@@ -19,6 +19,7 @@ from ...module_utils.common.errors import ConfigError, Problem
 from ...module_utils.config.plan_types import MachinePlan, NodePlan
 from ...module_utils.deploy.fence.record import list_own_nodes
 from ...module_utils.deploy.plan.services import build_service_arguments
+from ...module_utils.service.context import TaskContext
 from ..common import admin_login, findings, passwords
 from ..common.action import Action, TaskFailure
 from ..common.admin_login import AdminLogin
@@ -146,7 +147,8 @@ def restart_leader(action: Action) -> str:
     leader = find_living_nodes(plan["endpoints"], action.load_trust(plan["tls"]))[0]
     machine = plan["hosts"][leader.host]
     cluster = plan["cluster"] if plan["cluster_size"] > 1 else None  # a single node has no quorum to protect
-    services = build_service_arguments(plan, machine, state="restarted", redefine=[], cluster=cluster)
+    internal = TaskContext(redefine=[]).to_option()
+    services = build_service_arguments(plan, machine, state="restarted", internal=internal, cluster=cluster)
     if not machine["manager"]:
         services = [each for each, node in zip(services, machine["nodes"]) if leader.name.endswith(f"/{node['name']}")]
     with visit_host(action, leader.host) as visitor:

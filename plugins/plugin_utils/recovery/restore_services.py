@@ -80,8 +80,10 @@ def _intend(state: service_calls.State, run: RestoreRun, consent: Consent) -> In
 
 
 def _replace_services(task: Task, run: RestoreRun, consent: Consent, *, check: bool) -> list[Result]:
-    cluster = service_calls.build_cluster(run.cluster, _intend("absent", run, consent), consent)
-    return _require_success(restore_version.replace_services(task, run, consent.last_version, cluster, check=check))
+    intent = _intend("absent", run, consent)
+    cluster = service_calls.build_cluster(run.cluster, intent, consent)
+    shared = service_calls.build_context(run.cluster, intent, consent).add_to({"cluster": cluster})
+    return _require_success(restore_version.replace_services(task, run, consent.last_version, shared, check=check))
 
 
 def _bring(

@@ -38,7 +38,7 @@
     enabled: "{{ __services_call.enabled | default(omit) }}"
     timeout: "{{ __services_call.timeout | default(omit) }}"
     reset_connections: "{{ __services_call.reset_connections | default(omit) }}"
-    redefine: "{{ __services_call.redefine }}"
+    internal: "{{ __services_call.internal }}"
     cluster: "{{ __services_call.cluster | default(omit) }}"
     start_empty: "{{ __services_call.start_empty }}"
   loop: "{{ __services_start.services | list }}"

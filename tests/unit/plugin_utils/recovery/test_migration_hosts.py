@@ -27,8 +27,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migrat
     SourceChanged,
     Stalled,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.context import TaskContext
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import REHEARSE
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import (
     host_calls,
     module_progress,
@@ -83,7 +83,7 @@ def test_a_trial_start_changes_nothing_and_does_not_assume_that_files_will_come(
     task = Task("new1", {"changed": True})
     assert task.hosts.start_services(is_trial=is_trial)
     assert (task.arguments["state"], task.module.call_args.kwargs) == ("started", {"check": is_trial})
-    assert (task.arguments.get("step") == REHEARSE) == is_trial
+    assert TaskContext.read(task.arguments).is_rehearsal == is_trial
     assert "override" not in task.arguments["cluster"]
 
 
@@ -94,8 +94,12 @@ def test_a_stop_holds_the_nodes_for_this_migration(host: str, is_trial: bool) ->
     assert not task.hosts.stop_services(is_trial=is_trial)
     cluster = task.arguments["cluster"]
     assert (task.arguments["state"], task.module.call_args.kwargs) == ("stopped", {"check": is_trial})
-    assert (cluster["hold"], cluster["override"], cluster["hold_arguments"]["new_name"]) == ("migrate", host[:3], "new")
-    assert "step" not in task.arguments
+    assert (cluster["hold"], cluster["override"], TaskContext.read(task.arguments).hold_arguments["new_name"]) == (
+        "migrate",
+        host[:3],
+        "new",
+    )
+    assert TaskContext.read(task.arguments).step is None
 
 
 def test_only_an_old_unit_is_disabled_while_it_is_held() -> None:

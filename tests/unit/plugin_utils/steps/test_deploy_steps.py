@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy import h
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.host_files import File
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.context import TaskContext
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import Migration
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import (
     current_playbook,
@@ -354,10 +355,10 @@ def test_staged_files_are_removed_only_after_a_start_with_new_files() -> None:
     host = Host({"staged_files": ["/a.staged"]})
     assert host.list_calls("deploy.write_files") == "config"
     assert host.list_calls("deploy_services.set_up") == "service"  # the files in use may be the old ones
-    assert host.calls[0][1]["redefine"] == ["directories"]
+    assert TaskContext.read(host.calls[0][1]).redefine == ["directories"]
     assert host.list_calls("deploy_services.finish") == "config"
     assert host.calls[0][1] == {"path": "/a.staged", "state": "absent"}
-    assert host.run("deploy_services.prepare")["services"]["es-cluster1"]["redefine"] == ["all"]
+    assert TaskContext.read(host.run("deploy_services.prepare")["services"]["es-cluster1"]).redefine == ["all"]
 
 
 def test_only_a_deployment_empties_the_node_that_the_operator_names() -> None:

@@ -28,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failov
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.sites import Sites
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.steps import Request
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.context import TaskContext
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import Hold
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
@@ -569,8 +570,8 @@ def test_only_a_full_stop_overrides_the_quorum_and_lets_an_empty_voter_start(pro
     promotion.deploy(ORPHANS).run(is_stopped=True, variables=CONFIRMED)
     (held,) = promotion.list_calls(promote.hold, **CONFIRMED)
     expect(held["cluster"], override="orders", hold="promote")
-    expect(held["cluster"]["hold_arguments"], stop_cluster="orders", lost="es1,es2,es3")
-    assert not Hold("promote", "", "", held["cluster"]["hold_arguments"]).may_be_released  # by release_hold
+    expect(TaskContext.read(held).hold_arguments, stop_cluster="orders", lost="es1,es2,es3")
+    assert not Hold("promote", "", "", TaskContext.read(held).hold_arguments).may_be_released  # by release_hold
     for has_data, new in ((False, "orders"), (True, "")):
         promotion.looks["es4"]["nodes"][0]["has_data"] = has_data
         (started,) = promotion.list_calls(promote.start)

@@ -14,6 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, Result, RunState
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import clone_steps
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.plan import RestorePlan
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.context import TaskContext
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
@@ -94,14 +95,18 @@ def test_the_stop_is_tried_before_and_after_the_staging() -> None:
     tried = "try:orders try:orders stage stage try:typed try:typed"
     assert cluster.run() == f"{PLANNED} warn approve {tried} stopped stopped replace replace started started"
     for call in cluster.services:
-        finishing = {name: value for name, value in call["cluster"]["hold_arguments"].items() if value}
+        finishing = {name: value for name, value in TaskContext.read(call).hold_arguments.items() if value}
         assert finishing == {
             "backup_name": "B",
             "restore_until": "5",
             "restore_discard": "orders",
             "stop_cluster": "typed",
         }
-        assert (call["cluster"]["hold"], call["redefine"], call["start_empty"]) == ("restore", ["version"], False)
+        assert (call["cluster"]["hold"], TaskContext.read(call).redefine, call["start_empty"]) == (
+            "restore",
+            ["version"],
+            False,
+        )
 
 
 def test_files_are_relayed_before_the_stop_and_data_are_deleted_only_after_it() -> None:
