@@ -835,3 +835,35 @@ def test_a_refusal_for_options_that_would_disappear_names_exclusive(es_config, p
     assert "Insecure: true" not in result["msg"]
     assert path.read_text() == text
     assert not es_config(version=version, options=options, exclusive=False).get("failed")
+
+
+FILTER = "StreamExistenceFilterSize"
+
+
+@pytest.mark.parametrize("exclusive", [None, True, False])
+def test_a_new_file_has_the_stream_filter_off_and_keeps_that(es_config, path, exclusive):
+    task = {"version": "26.0.4", "options": {"Db": "/data", "Insecure": True}, "exclusive": exclusive}
+    assert es_config(**task)["changed"]
+    assert yaml.safe_load(path.read_text())[FILTER] == 0
+    again = es_config(**task)
+    assert (again.get("failed", False), again["changed"]) == (False, False)
+
+
+@pytest.mark.parametrize(
+    ("task", "size"),
+    [
+        ({"options": {"Insecure": True, "stream-existence-filter-size": 256000000}}, 256000000),
+        ({"environment": {"KURRENTDB_STREAM_EXISTENCE_FILTER_SIZE": "256000000"}}, None),
+        ({"version": "21.6.0"}, None),
+    ],
+)
+def test_the_stream_filter_is_left_to_a_task_that_gives_its_size(es_config, path, task, size):
+    assert es_config(**{"version": "26.0.4", "options": {"Insecure": True}, **task})["changed"]
+    assert yaml.safe_load(path.read_text()).get(FILTER) == size
+
+
+def test_an_existing_file_keeps_the_stream_filter_on(es_config, path):
+    path.parent.mkdir(exist_ok=True)
+    path.write_text("Insecure: true\n")
+    assert es_config(version="26.0.4", options={"Insecure": True, "Db": "/data"})["changed"]
+    assert FILTER not in path.read_text()
