@@ -16,7 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.daemon import ProcessProvider
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Kind, Outcome
 
 LOOPBACK = {"0.0.0.0": "127.0.0.1"}
 SERVER = """
@@ -43,7 +43,7 @@ def serve(folder: Path, ip: str, *, reset: bool) -> t.Iterator[tuple[socket.sock
         t.cast("t.IO[bytes]", server.stdin).write(b"%d\n" % listener.fileno())
     options = option_set("database", "24.10.14")
     definition = Definition(
-        "lingering", "database", argv, run_dir=folder, traits=options.traits, reset_connections=reset
+        "lingering", Kind.DATABASE, argv, run_dir=folder, traits=options.traits, reset_connections=reset
     )
     effective = layers.effective(options, file=config.read_text(), file_name=str(config), environment={}, arguments=[])
     running = ServiceProcesses(

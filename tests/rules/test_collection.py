@@ -379,7 +379,7 @@ def test_a_package_of_the_restore_imports_only_earlier_ones() -> None:
 
 
 def test_a_package_of_the_service_area_imports_only_earlier_ones() -> None:
-    rules = ["states", "stopping", "starting", "request"]
+    rules = ["states", "advice", "context", "stopping", "starting", "request"]
     packages, service = [*rules, "providers", "running", "units", "controlling", "defining"], "module_utils.service."
 
     def rank(name: str) -> int:

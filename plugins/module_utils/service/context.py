@@ -12,9 +12,12 @@ from ..common.playbooks.table import Operation
 from .advice import Reader
 from .states import Part, Step
 
-if t.TYPE_CHECKING:
-    from .providers.shut_out import Change
-    from .starting.survey import HasData
+
+class ShutOut(t.TypedDict):
+    """The addresses to shut out from now on, and the addresses and names of the inventory, which win."""
+
+    deny: list[str]
+    admit: list[str]
 
 
 class AsNode(t.NamedTuple):
@@ -53,9 +56,9 @@ class TaskContext:
     starting: t.Sequence[str] = ()  # the hosts that start their nodes at the same time
     corrupt: t.Sequence[str] = ()  # the nodes with a corrupt chunk
     gone: t.Sequence[str] = ()  # the addresses of the hosts that leave, or are declared lost
-    shut_out: Change | None = None
+    shut_out: ShutOut | None = None
     may_ask: bool = False  # no preflight has seen the other hosts, so the module may end with a Question about them
-    others: HasData | None = None  # the answer to that
+    others: t.Mapping[str, bool | None] | None = None  # the answer: whether each node has data
 
     @classmethod
     def read(cls, arguments: t.Mapping[str, t.Any]) -> TaskContext:

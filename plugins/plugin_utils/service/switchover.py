@@ -20,7 +20,7 @@ from ...module_utils.cluster.gossip import query
 from ...module_utils.common.errors import EventStoreError, ServiceError, read_problem
 from ...module_utils.common.untrusted_input import parse_json
 from ...module_utils.service.stopping import handover, preparation
-from ...module_utils.service.stopping.peers import OPTIONS
+from ...module_utils.service.stopping.node_queries import OPTIONS
 from ...module_utils.service.stopping.preparation import HandedOver
 from ..cluster import endpoint_hosts
 from ..common.inventory_variables import Reader

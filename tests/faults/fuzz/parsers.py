@@ -64,7 +64,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows im
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import Claim
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import exit_reasons
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import node_queries
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import unit_start
 from es_manager import leases
 from lab.node import former_layout
@@ -254,7 +254,7 @@ def parsers() -> dict[str, Parser]:
         "versions": Parser(Version.parse, ["3.4.0", "5.0.11"]),
         "watchdog": Parser(watchdog.parse, ["# --config /etc/a.yaml\n# --config /etc/b.yaml --mem-db\n"]),
         "sizes": Parser(
-            peers.parse_cluster_size, [b'[{"name": "Db", "value": "/x"}, {"name": "ClusterSize", "value": "3"}]']
+            node_queries.parse_cluster_size, [b'[{"name": "Db", "value": "/x"}, {"name": "ClusterSize", "value": "3"}]']
         ),
         "whatif": Parser(whatif.parse, [DUMP]),
         "windows acl": Parser(urlacl.parse_show, [ACL]),

@@ -8,6 +8,7 @@ import typing as t
 from ...common.dry_runs import read_only
 from ...config.certificates import installed
 from ...config.state_types import Fence
+from ...service.context import ShutOut
 from ...service.providers import shut_out, systemd
 from ...service.states import Outcome
 from . import firewall, record, rules
@@ -52,9 +53,7 @@ def replace_record(directory: str, fence: Fence | None, *, check: bool = False) 
     return Difference(before != after, before, after)
 
 
-def deny_addresses(
-    services: t.Sequence[str], provider: str, change: shut_out.Change, *, check: bool = False
-) -> Difference:
+def deny_addresses(services: t.Sequence[str], provider: str, change: ShutOut, *, check: bool = False) -> Difference:
     """Let these services shut out the addresses of replaced hosts. Only systemd can do that."""
     result = Outcome()
     for service in services if systemd.runs(provider) else ():

@@ -21,7 +21,7 @@ if t.TYPE_CHECKING:
     from ...cluster.gossip.types import GossipFacts
     from ...config.plan_types import Plan
     from ...config.state_types import HostStates
-    from ...service.providers.shut_out import Change
+    from ...service.context import ShutOut
 
 
 def list_gone_addresses(plan: Plan) -> list[str]:
@@ -31,7 +31,7 @@ def list_gone_addresses(plan: Plan) -> list[str]:
     return [*_list_addresses(plan, hosts), *advertised]
 
 
-def plan_change(plan: Plan, looks: HostStates, lost: t.Sequence[str] = ()) -> Change | None:
+def plan_change(plan: Plan, looks: HostStates, lost: t.Sequence[str] = ()) -> ShutOut | None:
     """Return what each host is to shut out; None if no host was ever replaced. ``lost``: hosts or addresses.
 
     A new host learns of earlier replacements from the others.

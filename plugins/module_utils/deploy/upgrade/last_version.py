@@ -14,7 +14,7 @@ from ...common.versions import OTHER_VERSION, Version, is_newer, parse_release
 from ...config.plan_types import InspectedMachine, MachinePlan, list_machine_servers, list_machine_units
 from ...database import history_marker
 from ...service.providers import systemd
-from ...service.providers.keep_installed import parse_command_version
+from ...service.providers.installed_command import parse_command_version
 from . import note
 
 

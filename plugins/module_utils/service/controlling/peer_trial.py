@@ -20,7 +20,7 @@ from ...common.http import certificate, sweep, tls
 from ...config.certificates import checks, loading
 from ...config.options import option_set
 from ..running import readiness
-from ..stopping.peers import OPTIONS
+from ..stopping.node_queries import OPTIONS
 from . import obstacles, peer_verdict
 
 if t.TYPE_CHECKING:

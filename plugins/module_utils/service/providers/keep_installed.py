@@ -10,35 +10,15 @@ from __future__ import annotations
 import os
 import typing as t
 from dataclasses import replace
-from pathlib import PurePosixPath
 
-from ...common.versions import parse_release
 from ..states import Part, State
+from .installed_command import LIBRARY_PATH, Installed, parse_command_version
 
 if t.TYPE_CHECKING:
     from ..request import ServiceOptions
 
 ALL, VERSION, ENVIRONMENT, DIRECTORIES = Part.ALL, Part.VERSION, Part.ENVIRONMENT, Part.DIRECTORIES
-NODE_EXECUTABLE = "--node-executable"
-LIBRARY_PATH = "LD_LIBRARY_PATH"
 _JAVASCRIPT_LIBRARY = "libjs1.so"
-
-
-class Installed(t.NamedTuple):
-    """A unit of this collection, in the terms of the options of es_service."""
-
-    command: t.Sequence[str]
-    user: str | None
-    group: str | None
-    environment: t.Mapping[str, str]
-    writable: t.Sequence[str]
-    has_environment_file: bool
-
-
-def parse_command_version(command: t.Sequence[str]) -> str:
-    """Return the version whose directory holds the database node's program; "" if it is in none."""
-    program = dict(zip(command, command[1:])).get(NODE_EXECUTABLE) or (command[0] if command else "")
-    return next(filter(parse_release, reversed(PurePosixPath(program).parts[:-1])), "")
 
 
 def add_library_path(environment: t.Mapping[str, str], executable: str) -> dict[str, str]:

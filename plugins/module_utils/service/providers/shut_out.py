@@ -17,19 +17,13 @@ from ...host.files import notes
 from . import systemd
 
 if t.TYPE_CHECKING:
+    from ..context import ShutOut
     from ..states import Outcome
 
 DROP_IN = "es_replaced.conf"
 _DIRECTIVE = "IPAddressDeny"
 _RESOLVE_S = 5.0
 _HEAD = "# Written by eventstore.cluster: the addresses of replaced hosts, until the inventory has them again.\n"
-
-
-class Change(t.TypedDict):
-    """The addresses to shut out from now on, and the addresses and names of the inventory, which win."""
-
-    deny: list[str]
-    admit: list[str]
 
 
 def _locate(service: str) -> Path:
@@ -42,8 +36,8 @@ def read(service: str) -> list[str]:
     return [address for name, _equals, value in lines if name == _DIRECTIVE for address in value.split()]
 
 
-def apply(service: str, change: Change, result: Outcome, *, check_mode: bool) -> None:
-    """Change the addresses without a restart. The unit need not exist yet."""
+def apply(service: str, change: ShutOut, result: Outcome, *, check_mode: bool) -> None:
+    """ShutOut the addresses without a restart. The unit need not exist yet."""
     path, unit, before = _locate(service), f"{service}.service", read(service)
     admitted = names.resolve_hosts(change["admit"], _RESOLVE_S).values()
     after = sorted({*before, *change["deny"]}.difference(found for found in admitted if isinstance(found, str)))

@@ -17,8 +17,9 @@ from ...common.wait import wait_until
 from ...host import procfs, programs
 from ...host.files import atomic, notes
 from ...host.files.notes import read_if_exists
-from . import exit_reasons, keep_installed
+from . import exit_reasons
 from .definition import Definition, Provider, provide_run_dir
+from .installed_command import Installed
 
 if t.TYPE_CHECKING:
     from ..states import Outcome
@@ -81,16 +82,14 @@ def read_installed_writable(name: str) -> list[str]:
     return _split(_read_own_directives(name).get("ReadWritePaths", ""))
 
 
-def read_installed(name: str) -> keep_installed.Installed | None:
+def read_installed(name: str) -> Installed | None:
     """Return what a unit or a drop-in of ours defines; None if there is none."""
     command = read_installed_command(name)
     if not command:
         return None
     directives = _read_own_directives(name)
     writable, has_file = _split(directives.get("RequiresMountsFor", "")), bool(directives.get("EnvironmentFile"))
-    return keep_installed.Installed(
-        command, *read_installed_account(name), read_installed_environment(name), writable, has_file
-    )
+    return Installed(command, *read_installed_account(name), read_installed_environment(name), writable, has_file)
 
 
 def _read_own_directives(name: str) -> dict[str, str]:

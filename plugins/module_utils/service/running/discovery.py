@@ -21,7 +21,7 @@ from ...config import addresses
 from ...config.certificates import loading
 from ...config.effective import DEFAULT
 from ...host import procfs
-from ..stopping import peers
+from ..stopping import node_queries
 from . import readiness
 
 if t.TYPE_CHECKING:
@@ -44,7 +44,7 @@ class Answers:
     has_tls: bool
     version: str
     options: dict[str, str] = field(default_factory=dict)
-    identity: peers.Identity | None = None
+    identity: node_queries.Identity | None = None
     gossip: members.ClusterInfo | None = None
     lets_gossip_hang: bool = False
 
@@ -66,7 +66,7 @@ class DiscoveredCluster:
     ca_paths: t.Sequence[str]
     running_size: int
     size: int
-    identity: peers.Identity | None = None
+    identity: node_queries.Identity | None = None
     seems_single: bool = False
 
     @property
@@ -166,7 +166,7 @@ def ask_node(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> Answer
         trial = _build_context(identity) if identity else None
         if identity and not trial:
             continue
-        answers.options = peers.parse_options(_get(answers.address, peers.OPTIONS, trial).body)
+        answers.options = node_queries.parse_options(_get(answers.address, node_queries.OPTIONS, trial).body)
         if answers.options:
             answers.identity, context = identity, trial
             break
@@ -215,11 +215,11 @@ def _parse_gossip(result: sweep.Result) -> members.ClusterInfo | None:
     return None
 
 
-def _list_identities(configured: t.Sequence[Effective]) -> list[peers.Identity | None]:
+def _list_identities(configured: t.Sequence[Effective]) -> list[node_queries.Identity | None]:
     return list(dict.fromkeys(filter(None, map(readiness.get_tls_identity, configured))))
 
 
-def _build_context(identity: peers.Identity) -> ssl.SSLContext | None:
+def _build_context(identity: node_queries.Identity) -> ssl.SSLContext | None:
     """Build a context that shows a node's certificate; None if that cannot be loaded."""
     context = tls.build_unverified_context()
     with contextlib.suppress(OSError, ValueError, ConfigError):

@@ -26,7 +26,7 @@ from ...host import procfs
 
 if t.TYPE_CHECKING:
     from ...config.effective import Effective
-    from ..stopping.peers import Identity
+    from ..stopping.node_queries import Identity
 
 ANSWER_TIMEOUT_S = 2.0
 # A server that gives up prints this and can live on nevertheless (measured on 3.4.0).

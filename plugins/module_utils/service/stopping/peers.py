@@ -8,21 +8,17 @@ import typing as t
 
 from ...cluster.gossip import query, view
 from ...cluster.gossip.replication import Replication
-from ...common.errors import ConfigError, FormatError, Problem, ServiceError
+from ...common.errors import ConfigError, Problem, ServiceError
 from ...common.http.sweep import Access, Request, Sweeper
-from ...common.untrusted_input import parse_json
 from ...config.certificates import loading
 from ...database.identity import NodeData
 from ..context import TaskContext
 from . import conditions
 from .cluster_options import ClusterOptions
 from .lease import LeaseClient
+from .node_queries import OPTIONS, Identity, parse_cluster_size
 
 SWEEP_TIMEOUT_S = 2.0
-OPTIONS = "/info/options"
-
-# Certificate, key and password of the key. A PKCS #12 file has the key itself, and then that one is empty.
-Identity = tuple[str, str, str]
 
 _IN_PLAYBOOKS = "; in the collection's playbooks, give that name in the variable stop_cluster"
 
@@ -141,17 +137,3 @@ def _refuse_bad_values(options: ClusterOptions, in_playbooks: str) -> None:
         if typed != name:
             hint = hints[option]
             raise ServiceError(f"{option} is {typed!r}, but the cluster is {name!r}", where="cluster", hint=hint)
-
-
-def parse_options(body: bytes) -> dict[str, str]:
-    """Map the name of each option in an answer of ``GET /info/options``, in lower case, to its value."""
-    with contextlib.suppress(FormatError, TypeError, KeyError, AttributeError):
-        return {option["name"].lower(): str(option.get("value") or "") for option in parse_json(body)}
-    return {}
-
-
-def parse_cluster_size(body: bytes) -> int | None:
-    """Return the ClusterSize in an answer of ``GET /info/options``."""
-    with contextlib.suppress(ValueError):
-        return int(parse_options(body).get("clustersize", ""))
-    return None

@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.pla
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import last_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.last_version import _infer_from_software
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import (
-    keep_installed,
+    installed_command,
     systemd,
     unit_files,
 )
@@ -38,7 +38,7 @@ MANAGER = [PYTHON, "/opt/eventstore/es-manager.pyz", "--config", "/etc/eventstor
     ],
 )
 def test_the_version_of_a_command_line(command, version):
-    assert keep_installed.parse_command_version(command) == version
+    assert installed_command.parse_command_version(command) == version
 
 
 @pytest.fixture(params=["managers", "nodes"])
