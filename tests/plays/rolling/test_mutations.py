@@ -111,7 +111,7 @@ MUTATIONS = [
     (PERMISSION, "            self._reserve()\n            self.decide()\n", "            self._reserve()\n"),
     (PERMISSION, "= sweeps[-1], asked_at,", "= sweeps[-1], now(),"),
     (PERMISSION, "                raise\n        self.decide_again()\n", "                raise\n"),
-    (PERMISSION, "peers.maintenance or (peers.whole and peers.hold)", "peers.whole and peers.hold"),
+    (PERMISSION, "peers.maintenance or (peers.whole and peers.operation)", "peers.whole and peers.operation"),
     (PERMISSION, "            self._logs.add(cluster, time.monotonic())", "            pass"),
     (PERMISSION, "        self._logs = replication.Replication()  # a log", "        # a log"),
     (PERMISSION, 'codes <= {"disagree"}', "True"),
@@ -142,7 +142,7 @@ MUTATIONS = [
     (RECOVERY, 'if gossip["has_quorum"]:', "if False:"),
     # A test removes each condition of a start by itself; these are their parts that decide.
     (START, " and not node.last.is_vouched_for", ""),
-    (START, " and node.hold.operation != case.operation", ""),
+    (START, " and not node.hold.belongs_to(case.operation)", ""),
     (START, " or is_changed", ""),
     (START, "if new and case.survey:", "if False:"),
     (START, " if _list_joining(case) else 0", " * 0"),
