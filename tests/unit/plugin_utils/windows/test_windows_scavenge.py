@@ -60,3 +60,12 @@ def test_only_new_lines_of_recent_logs_count(
         assert files.measure_logs() == {Path(log): 4}
         host.files[log] += b"new\n"
         assert list(files.read_lines(Path(log), 4)) == [b"new\n"]
+
+
+def test_the_filter_and_the_end_of_the_log_are_read_from_the_host() -> None:
+    host = MemoryHost({"d:\\db\\writer.chk": (4096).to_bytes(8, "little"), "c:\\index\\indexmap": b""})
+    with open_mirror(host) as mirror:
+        files = scavenge.WindowsMachine(mirror, PARAMS).open_files("26.1.0")
+        assert (files.has_stream_filter(), files.read_log_end(), files.has_scavenge_point()) == (False, 4096, None)
+        host.add({"c:\\index\\stream-existence\\streamExistenceFilter.dat": b"1"})
+        assert files.has_stream_filter()
