@@ -219,7 +219,7 @@ class Runner:
         """Run jobs side by side. The next one is taken only when it can start."""
 
         def work() -> list[Outcome]:
-            outcomes = []
+            outcomes: list[Outcome] = []
             while True:
                 with self._lock:
                     job = None if self._is_interrupted else next(jobs, None)
@@ -247,8 +247,9 @@ class Runner:
             command = ["timeout", f"--kill-after={GRACE_S}", str(max(deadline - began, 0.001)), *command]
         environment = make_environment(self._state)
         with log.open("w") as output:
-            streams = {"stdin": subprocess.DEVNULL, "stdout": output, "stderr": output}
-            process = subprocess.Popen(command, cwd=ROOT, env=environment, **streams)
+            process = subprocess.Popen(
+                command, cwd=ROOT, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output
+            )
             self._processes.append(process)
             status = process.wait()
         ended = time.monotonic()
