@@ -128,10 +128,10 @@ MUTATIONS = [
     (FAMILY, "if backup is None:\n            return None", "if backup is None:\n            backup = Path(path)"),
     (FAMILY, " or not procfs.is_visible(pid)", ""),
     (FAMILY, "if known & node.known_as]", "if False]"),
-    (FAMILY, "if process.held or (pid", "if (pid"),
-    (FAMILY, "pid not in wrappers and ", ""),
-    (FAMILY, "process.named or related.isdisjoint", "related.isdisjoint"),
-    (FAMILY, "(process.named or related.isdisjoint(above[pid]))", "process.named"),
+    (FAMILY, "if process.held:\n            return True", "if False:\n            return True"),
+    (FAMILY, "if process.pid in wrappers:", "if False:"),
+    (FAMILY, "bool(process.named) or ", ""),
+    (FAMILY, " or (recognized | wrappers).isdisjoint(ancestors[process.pid])", ""),
     (UPGRADE, "if new != old:", "if True:"),
     (UPGRADE, "mode=like.st_mode & own.st_mode & 0o7777", "mode=own.st_mode & 0o7777"),
     (UPGRADE, "                    self.disk.copy(path, _add_suffix(path, self._kept))\n", ""),
@@ -208,10 +208,6 @@ def status(folder: Path, file: str) -> int:
     return done.returncode
 
 
-def test_each_mutation_still_finds_its_text() -> None:
-    assert [(file, text) for file, text, _other in MUTATIONS if text not in (ROOT / file).read_text()] == []
-
-
 @pytest.mark.parametrize("file", sorted({file for file, _text, _other in CHOSEN}))
 def test_the_tests_are_green_without_a_mutation(copy: Path, file: str) -> None:
     assert status(copy, file) == 0
@@ -221,6 +217,7 @@ def test_the_tests_are_green_without_a_mutation(copy: Path, file: str) -> None:
 def test_a_mutation_turns_a_test_red(copy: Path, file: str, text: str, other: str) -> None:
     path = copy / file
     whole = path.read_text()
+    assert whole.count(text) >= 1, f"{file} does not have {text!r} any more"
     path.write_text(whole.replace(text, other, 1))
     try:
         assert status(copy, file) == 1
