@@ -12,7 +12,7 @@ from cryptography import x509
 
 from tests.support.lab_site import Site, curl, wait_for
 
-NET = "127.0.171"
+NET = "127.0.172"
 OLD, NEW = ("node1", "node2", "node3"), ("node4", "node5", "node6")
 CONFIRM = ("-e", "stop_cluster=cluster1")
 
