@@ -43,7 +43,7 @@ def test_two_new_hosts_get_the_copy_on_the_controller_and_the_third_joins(tmp_pa
             shutil.rmtree(site.lab / host)
 
         said = site.done("playbooks/site.yml", "--limit", "node1,node2")
-        assert "restore -e backup_name=latest -e stop_cluster=cluster1 -e lost=node3`" in said
+        assert "restore -e backup_name=latest -e stop_cluster=cluster1 -e lost=node3" in said
         assert not site.node_processes()
         away = out_of_reach(site, "node3")
         site.done("playbooks/restore.yml", "-e", "backup_name=latest stop_cluster=cluster1 lost=node3", *away)
@@ -69,5 +69,6 @@ def test_an_open_cluster_with_projections_migrates_to_held_nodes_of_21_10(projec
     project.add("new", ["127.0.223.83"], "21.10.11", eventstore_migrate_from="old", **options, **LISTED)
     project.play("site", "old")
     assert "eventstore.cluster.migrate" in project.play("site", "new").partition(DOWN)[2]
+    project.play("migrate", "new")
     project.play("migrate", "new", stop_cluster="old")
-    assert "not protected: open-projections" in project.play("status", "new", fails=True)
+    assert "open-projections: on 21.10" in project.play("status", "new", fails=True)

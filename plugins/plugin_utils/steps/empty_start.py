@@ -51,26 +51,28 @@ def check(task: Task, gossip: GossipFacts, *, is_confirmed: bool) -> Backups:
     unseen_run = any(member["answers"] and member["name"] not in nodes for member in gossip["members"])
     if gossip["has_quorum"] or any(node.get("has_data") is not False for node in nodes.values()):
         return Backups()
-    held = holds.select_awaiting(nodes)
-    is_majority = first_passwords.is_new_cluster(task.plan, looks)
-    is_new = is_majority and not unseen_run and not is_confirmed
-    if current_playbook.find_rules(task.variables).deploys:
-        if not is_new:
-            return Backups()
-        return Backups(_FOUND_EARLIER) if held else _search(task)
-    # Also with new_cluster: only a deployment gives a new cluster its passwords and its ACL.
-    if held:
+    if not current_playbook.find_rules(task.variables).deploys:
+        _refuse_first_start(task, is_confirmed=is_confirmed)
+    elif first_passwords.is_new_cluster(task.plan, looks) and not (unseen_run or is_confirmed):
+        return Backups(_FOUND_EARLIER) if holds.select_awaiting(nodes) else _search(task)
+    return Backups()
+
+
+def _refuse_first_start(task: Task, *, is_confirmed: bool) -> None:
+    """Check a playbook that does not deploy. Even with new_cluster, it sets no passwords and no ACL."""
+    looks = task.preflight_results
+    nodes = identity.index_seen_nodes(looks)
+    if held := holds.select_awaiting(nodes):
         raise TaskFailure.of([problem.facts() for problem in holds.find_holds(held)], "Nothing was changed:")
-    is_deployed = any(list_own_nodes(look) for look in looks.values())
-    if not is_deployed or any(node.get("is_data_missing") for node in nodes.values()):  # other checks refuse that
-        return Backups()
-    if is_new:
+    can_start = first_passwords.is_new_cluster(task.plan, looks) and any(map(list_own_nodes, looks.values()))
+    if not can_start or any(node.get("is_data_missing") for node in nodes.values()):  # other checks refuse that
+        return
+    if not is_confirmed:
         _refuse_start(task, _search(task))
-    if is_majority and any(look.get("first_passwords_marker") for look in looks.values()):
+    if any(look.get("first_passwords_marker") for look in looks.values()):
         text = "the cluster has never run, and this playbook would start it without its passwords and its default ACL"
         problem = Problem(UNFINISHED, text, "", remedies=[Remedy("To finish its creation", Playbook("site"))])
         raise TaskFailure.of([problem.facts()], "Nothing was changed:")
-    return Backups()
 
 
 def _refuse_start(task: Task, backups: Backups) -> None:
