@@ -1,12 +1,19 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# It needs root, the IP address of each host in ansible_host, and -e archive=FILE -e checksum=sha256:DIGEST for the server.
+# It needs root, the IP address of each host in ansible_host, admin_password, and -e archive=FILE -e checksum=sha256:DIGEST for the server.
 - name: Deploy managers and nodes on three Linux hosts
   hosts: eventstore
   gather_facts: false
   vars:
     addresses: "{{ groups.eventstore | sort | map('extract', hostvars, 'ansible_host') }}"
+    endpoints: "{{ addresses | map('regex_replace', '$', ':2113') }}"
   tasks:
+    - name: Require a password
+      ansible.builtin.assert:
+        that: admin_password | default('', true) not in ['', 'changeit']
+        fail_msg: Set admin_password, for example in a vault. It replaces the default password of admin and ops.
+        quiet: true
+
     - name: Create the account
       ansible.builtin.user:
         name: eventstore
@@ -68,10 +75,25 @@
         arguments: [--node-executable, /opt/eventstore/3.4.0/eventstored]
         user: eventstore
         writable: [/var/lib/eventstore, /var/log/eventstore]
+        firewall_peers: "{{ addresses }}"
 
     - name: Wait until the cluster is healthy
       eventstore.cluster.es_gossip_facts:
-        endpoints: "{{ addresses | map('regex_replace', '$', ':2113') }}"
+        endpoints: "{{ endpoints }}"
         cluster_size: 3
         until: healthy
+      run_once: true
+
+    - name: Replace the default passwords
+      eventstore.cluster.es_user:
+        endpoints: "{{ endpoints }}"
+        password: "{{ admin_password }}"
+        users: [{name: ops, password: "{{ admin_password }}"}]
+      run_once: true
+
+    - name: Admit only administrators to the streams # add the users or groups of your applications to each list
+      eventstore.cluster.es_default_acl:
+        endpoints: "{{ endpoints }}"
+        password: "{{ admin_password }}"
+        user_streams: {read: [], write: [], delete: [], read_metadata: [], write_metadata: []}
       run_once: true

@@ -51,7 +51,9 @@ def inside(rounds: int) -> int:
     with contextlib.redirect_stdout(io.StringIO()):
         own_project.set_up("own_playbooks")
         _version, archive, checksum = own_project.build("3.4.0").values()
-        own_project.play("deploy_on_linux.yml", "-e", f"archive={archive} checksum={checksum}")
+        own_project.play(
+            "deploy_on_linux.yml", "-e", f"archive={archive} checksum={checksum} admin_password={own_project.ADMIN}"
+        )
         runs = [(measure(BY_NAME), measure(SPELT_OUT)) for _round in range(rounds)]
     by_name, spelt_out = map(statistics.median, zip(*runs))
     print(f"by name {by_name:.1f} s, spelt out {spelt_out:.1f} s: {by_name / spelt_out:.2f} x (bar {BAR:g} x)")

@@ -51,10 +51,11 @@ class Part(Choice):
 
 
 class Step(Choice):
-    """What the controller asks for before a stop. Neither changes anything."""
+    """What the controller asks for before the task itself. None of them changes anything."""
 
     DISCOVER = "discover"
     REHEARSE = "rehearse"
+    READ_PORTS = "read-ports"
 
 
 # States in which the service is installed, and those for which running nodes are stopped.

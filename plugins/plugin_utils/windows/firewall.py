@@ -22,19 +22,24 @@ _HAVE_OPENED = (
 
 def bring_to(host: WindowsHost, plan: Plan, state: str) -> dict[str, t.Any]:
     """Bring the rules of the host to ``present`` or ``absent``, and return the result of the task."""
-    machine, result = plan["hosts"][host.name], Outcome()
-    settings = machine["firewall"]
+    machine = plan["hosts"][host.name]
+    settings, planned = machine["firewall"], {}
     if not settings:
         return {"changed": False}
-    names = windows_firewall.name_rules(script.check_service_name(settings["name"]))
-    found, wanted = _read(host, names), {}
     if state == "present":
         servers = [server["options"] for server in list_machine_servers(machine)]
         planned = windows_firewall.plan_rules(settings["name"], servers, _list_peers(host, plan), settings["clients"])
-        wanted = {name: _keep_used_ports(host, rule, found.get(name.lower())) for name, rule in planned.items()}
-        for_peers = names[0]
-        if for_peers in wanted:
-            wanted[for_peers] = _keep_former_peers(host, wanted[for_peers], found.get(for_peers.lower()))
+    return set_rules(host, settings["name"], planned)
+
+
+def set_rules(host: WindowsHost, prefix: str, planned: t.Mapping[str, windows_firewall.Rule]) -> dict[str, t.Any]:
+    """Bring the two rules with this prefix to the planned ones, and return the result of the task."""
+    names, result = windows_firewall.name_rules(script.check_service_name(prefix)), Outcome()
+    found = _read(host, names)
+    wanted = {name: _keep_used_ports(host, rule, found.get(name.lower())) for name, rule in planned.items()}
+    for_peers = names[0]
+    if for_peers in wanted:
+        wanted[for_peers] = _keep_former_peers(host, wanted[for_peers], found.get(for_peers.lower()))
     for name in names:
         _change(host, name, found.get(name.lower()), wanted.get(name), result)
     if result.changed and not host.check_mode:

@@ -3,11 +3,13 @@
 
 from __future__ import annotations
 
+import errno
 import importlib
 import json
 import os
 import re
 import shutil
+import socket
 import sys
 import typing as t
 from pathlib import Path
@@ -96,12 +98,25 @@ def list_starts(service: str) -> set[str]:
     return {on(host, f"systemctl show --value -p InvocationID {service}") for host in ADDRESSES}
 
 
+def require_closed() -> None:
+    """This computer is no host of the cluster, and has no user."""
+    for address in ADDRESSES.values():
+        for login in ((), ("-u", "admin:changeit"), ("-u", "ops:changeit")):
+            assert curl(f"http://{address}:2113/streams/orders", *login)[0] == 401
+        with socket.socket() as stranger:
+            assert stranger.connect_ex((address, 1112)) == errno.ECONNREFUSED
+        on("node1", f"bash -c ': </dev/tcp/{address}/1112'")
+
+
 def with_the_modules() -> None:
     set_up("own_playbooks")
     _version, archive, checksum = build("3.4.0").values()
     command = ("deploy_on_linux.yml", "-e", f"archive={archive} checksum={checksum}")
+    assert "Set admin_password" in play(*command, status=2)
+    command += ("-e", f"admin_password={ADMIN}")
     play(*command)
     assert set(changed(play(*command)).values()) == {0}
+    require_closed()
     _installed, copy, start, restart, _windows, _modern, _reload, stop = EXAMPLES["es_service"]
     query, on_followers, can_lose, _steady, _over_tls, watch, of_manager = EXAMPLES["es_gossip_facts"]
 

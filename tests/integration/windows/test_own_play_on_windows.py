@@ -11,7 +11,7 @@ import yaml
 
 from ansible_collections.eventstore.cluster.plugins.modules import es_urlacl
 from tests.integration.windows.machines import Ansible, Windows
-from tests.support.lab_site import ROOT, changed, has_full_cluster
+from tests.support.lab_site import ROOT, changed, curl, has_full_cluster
 
 NET = "127.0.195"
 
@@ -39,14 +39,20 @@ def test_the_five_modules_deploy_a_cluster_once_unless_one_host_has_data(tmp_pat
         ansible = Ansible(tmp_path / "ansible")
         (ansible.folder / "hosts.yml").write_text(yaml.safe_dump({"eventstore": {"hosts": hosts}}))
         play = ("ansible-playbook", "-i", "hosts.yml", f"{ROOT}/examples/own_playbooks/deploy_on_windows.yml")
+        play += ("-e", "admin_password=a-password-of-admin clients=10.9.0.0/16")
         if has_survivor:
             host.machine.put("d:\\es-data\\writer.chk", (4096).to_bytes(8, "little"))
             refused = ansible.command(*play, "--limit", "node1")
             assert "node3 has data" in " ".join(refused.stdout.split())
             assert refused.returncode == 2
             return
-        for changes in (5, 0):
+        for changes, of_cluster in ((5, 2), (0, 0)):
             done = ansible.command(*play)
             assert done.returncode == 0, done.stdout + done.stderr
-            assert changed(done.stdout) == dict.fromkeys(hosts, changes)
+            assert changed(done.stdout) == {**dict.fromkeys(hosts, changes), "node1": changes + of_cluster}
         assert has_full_cluster(NET)
+        rules = host.machine.read("firewall")
+        assert rules["es-cluster1-peers"]["remoteaddress"] == [f"{NET}.1{number}" for number in (1, 2, 3)]
+        assert rules["es-cluster1-clients"]["localport"] == ["1113", "2113", "30778"]
+        for login in ((), ("-u", "admin:changeit"), ("-u", "ops:changeit")):
+            assert curl(f"http://{NET}.11:2113/streams/orders", *login)[0] == 401

@@ -33,6 +33,8 @@ class ServiceCall(t.TypedDict, total=False):
     timeout: int
     cluster: t.Mapping[str, object]
     reset_connections: bool | None
+    firewall_peers: list[str]
+    firewall_clients: list[str]
     replaces: str
     wrapper: str
     start_empty: bool

@@ -13,6 +13,7 @@ from ...common.errors import StorageError
 from ...config.plan_types import InspectedMachine, read_service_name
 from ...host import procfs, programs
 from ...host.files import notes
+from ...service.units import foreign_services
 from .table import Table, find_nft, locate_unit, name_table, parse_unit
 
 if t.TYPE_CHECKING:
@@ -31,7 +32,7 @@ def read(machine: InspectedMachine, pids: t.Sequence[int]) -> ReplicationPort:
         found = {"listeners": table.listeners, "sources": table.sources, "is_in_force": is_in_force(table, text)}
     if "peers" in machine:
         listeners = [*table.listeners, *(listener for node in machine["nodes"] for listener in node["listen"])]
-        found["connected"] = _list_connected(table._replace(listeners=listeners))
+        found["connected"] = list_connected(table._replace(listeners=listeners))
         held = {str(endpoint) for _pid, endpoint in procfs.listening(pids)} if table.listeners else set()
         found["in_use"] = [listener for listener in table.listeners if listener in held]
         found["own_addresses"] = list_own_addresses(peer for peers in machine["peers"].values() for peer in peers)
@@ -57,6 +58,14 @@ def is_loaded(table: Table) -> bool:
     return table.mark in listing and listing.count("jump peers") == len(table.listeners)
 
 
+def list_in_use(table: Table) -> list[str]:
+    """List the listeners of a table that a database node of this host still has."""
+    if not table.listeners:
+        return []
+    held = {str(endpoint) for _pid, endpoint in procfs.listening(list(foreign_services.nodes()))}
+    return [listener for listener in table.listeners if listener in held]
+
+
 def list_own_addresses(peers: t.Iterable[str]) -> list[str]:
     """List the addresses from which this host connects to these. A node binds none, so the routes choose them."""
     found = set()
@@ -71,7 +80,7 @@ def list_own_addresses(peers: t.Iterable[str]) -> list[str]:
     return sorted(found)
 
 
-def _list_connected(table: Table) -> dict[str, list[str]]:
+def list_connected(table: Table) -> dict[str, list[str]]:
     """Map each listener that has connections from other hosts to their addresses."""
     connections = procfs.connections()
     ends = {local for local, _remote in connections}
