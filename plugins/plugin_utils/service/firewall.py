@@ -7,7 +7,7 @@ import ipaddress
 import typing as t
 
 from ...module_utils.common.errors import ServiceError
-from ...module_utils.deploy.replication_port import changing, own_service
+from ...module_utils.deploy.replication_port import changing, decisions, own_service
 from ...module_utils.deploy.replication_port.table import locate_unit
 from ...module_utils.service.states import State
 from ..common import host_calls
@@ -59,9 +59,8 @@ def _is_source(text: str) -> bool:
 def close_on_linux(action: HostAction, ports: Result, sources: Sources) -> Result:
     """Bring the table to ``sources``. ``ports``: the result of Step.READ_PORTS."""
     service, check = require_success(ports)["service"], action.is_dry_run
-    return _report(
-        service, host_calls.call(action, own_service.close, service, ports["nodes"], sources.peers, check=check)
-    )
+    closed = decisions.select_ports(ports["listeners"])
+    return _report(service, host_calls.call(action, own_service.close, service, closed, sources.peers, check=check))
 
 
 def remove_on_linux(action: HostAction, service: str) -> Result:

@@ -16,7 +16,10 @@ from .table import Table, find_nft, locate_unit, render_removal
 
 NO_NFTABLES = "no-nftables"
 _INSTALL_S = 600.0
-_WAY_OUT = "If another firewall closes the replication port, set eventstore_firewall_peers (es_service: firewall_peers) to [any]"
+_WAY_OUT = (
+    "If another firewall closes the replication port, set eventstore_firewall_peers: [any], or omit firewall_peers "
+    "in a task of es_service"
+)
 
 
 class Change(t.NamedTuple):

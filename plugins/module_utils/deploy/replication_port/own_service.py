@@ -7,23 +7,20 @@ import ipaddress
 import typing as t
 
 from ...common.errors import ServiceError
-from ...config import addresses
-from . import changing, decisions, reading
+from . import changing, reading
 from .table import Table, normalise
 
 OPTION = "firewall_peers"
 
 
-def close(
-    service: str, nodes: t.Sequence[addresses.Options], peers: t.Sequence[str], *, check: bool
-) -> changing.Change:
-    """Admit only ``peers`` to the replication ports of nodes with these options. With ``any``, remove the table."""
+def close(service: str, ports: t.Sequence[str], peers: t.Sequence[str], *, check: bool) -> changing.Change:
+    """Admit only ``peers`` to these replication ports. With ``any``, remove the table."""
     if "any" in map(str.lower, peers):
         return changing.remove(service, check=check)
     stored = reading.read_table(service)[0]
     # A node keeps a former port until its restart.
     in_use = reading.list_in_use(stored)
-    listeners = {*decisions.list_replication_ports(nodes), *in_use}
+    listeners = {*ports, *in_use}
     if not listeners:  # only loopback addresses, or a dry run before the files exist
         return changing.Change(False, "", "")
     table = Table(service, sorted(listeners), sorted(set(map(normalise, peers))))
@@ -41,5 +38,5 @@ def _refuse_to_cut_off(table: Table) -> None:
             f"{', '.join(unlisted)} is connected to the replication port, and the firewall would cut it off",
             where=table.service,
             hint=f"If it belongs to the cluster, add it to {OPTION}. Otherwise stop it: it can read every event",
-            codes=[decisions.UNKNOWN_PEER],
+            codes=["unknown-peer"],
         )
