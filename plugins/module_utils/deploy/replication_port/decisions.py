@@ -46,16 +46,15 @@ def list_listeners(plan: Plan, host: str) -> list[str]:
     is_off = "any" in map(str.lower, machine.get("firewall_peers", ()))
     if is_alone or is_off or plan.get("is_unmanaged") or not server_traits.traits(plan["version"]).managers:
         return []
-    return list_replication_ports(node["options"] for node in machine["nodes"])
+    return select_ports(each for node in machine["nodes"] for each in addresses.list_listeners(node["options"]))
 
 
-def list_replication_ports(nodes: t.Iterable[addresses.Options]) -> list[str]:
-    """List the replication ports of nodes with these options that other hosts could reach."""
+def select_ports(listeners: t.Iterable[t.Sequence[t.Any]]) -> list[str]:
+    """Of listeners as (option, IP, port), return the replication ports that other hosts could reach."""
     found = set()
-    for options in nodes:
-        for option, ip, port in addresses.list_listeners(options):
-            if option in _PORTS and not ipaddress.ip_address(ip).is_loopback:
-                found.add(str(Endpoint(normalise(ip), port)))
+    for option, ip, port in listeners:
+        if option in _PORTS and not ipaddress.ip_address(ip).is_loopback:
+            found.add(str(Endpoint(normalise(ip), port)))
     return sorted(found)
 
 
