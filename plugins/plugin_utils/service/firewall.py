@@ -14,9 +14,6 @@ from ..common import host_calls
 from ..common.action import Arguments, HostAction, Result
 from ..common.modules import require_success
 
-if t.TYPE_CHECKING:
-    from ..common.windows_host import WindowsHost
-
 PEERS, CLIENTS = own_service.OPTION, "firewall_clients"
 _SPEC = {name: {"type": "list", "elements": "str"} for name in (PEERS, CLIENTS)}
 
@@ -71,21 +68,6 @@ def _report(service: str, change: changing.Change) -> Result:
     path = str(locate_unit(service))
     diff = {"before": change.before, "after": change.after, "before_header": path, "after_header": path}
     return {"changed": change.is_changed, "diff": diff}
-
-
-def bring_on_windows(host: WindowsHost, params: Arguments, sources: Sources) -> Result:
-    """Bring the two rules of the service to ``sources``, or remove them with it. ``params`` are validated."""
-    from ...module_utils.config import windows_firewall
-    from ..windows import firewall, servers
-
-    if params["state"] == State.ABSENT:
-        return firewall.set_rules(host, params["name"], {})
-    server = servers.Server(host, params)
-    own = server.files(required=not host.check_mode).effective
-    if own is None:  # a dry run before the files exist
-        return {"changed": False}
-    options = [each.by_name for each in (own, *([] if server.is_node else server.read_nodes(own)))]
-    return firewall.set_rules(host, params["name"], windows_firewall.plan_rules(params["name"], options, *sources))
 
 
 def add_result(result: Result, of_firewall: Result) -> Result:

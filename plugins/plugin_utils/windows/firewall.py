@@ -10,9 +10,9 @@ from ...module_utils.common.errors import HostError, Problem
 from ...module_utils.config import windows_firewall
 from ...module_utils.config.plan_types import MachinePlan, Plan, list_machine_servers
 from ...module_utils.host.windows import answers, script
-from ...module_utils.service.states import Outcome
+from ...module_utils.service.states import Outcome, State
 from ..common.windows_host import WindowsHost
-from .servers import find_listeners
+from .servers import Server, find_listeners
 
 _HAVE_OPENED = (
     "To have them opened, set eventstore_firewall_clients to the addresses or networks of the clients and the "
@@ -29,10 +29,24 @@ def bring_to(host: WindowsHost, plan: Plan, state: str) -> dict[str, t.Any]:
     if state == "present":
         servers = [server["options"] for server in list_machine_servers(machine)]
         planned = windows_firewall.plan_rules(settings["name"], servers, _list_peers(host, plan), settings["clients"])
-    return set_rules(host, settings["name"], planned)
+    return _set_rules(host, settings["name"], planned)
 
 
-def set_rules(host: WindowsHost, prefix: str, planned: t.Mapping[str, windows_firewall.Rule]) -> dict[str, t.Any]:
+def bring_for_service(
+    host: WindowsHost, params: t.Mapping[str, t.Any], peers: t.Sequence[str], clients: t.Sequence[str]
+) -> dict[str, t.Any]:
+    """Do as ``bring_to`` for a task of es_service, whose ``params`` are validated. The ports are those in its files."""
+    if params["state"] == State.ABSENT:
+        return _set_rules(host, params["name"], {})
+    server = Server(host, params)
+    own = server.files(required=not host.check_mode).effective
+    if own is None:  # a dry run before the files exist
+        return {"changed": False}
+    options = [each.by_name for each in (own, *([] if server.is_node else server.read_nodes(own)))]
+    return _set_rules(host, params["name"], windows_firewall.plan_rules(params["name"], options, peers, clients))
+
+
+def _set_rules(host: WindowsHost, prefix: str, planned: t.Mapping[str, windows_firewall.Rule]) -> dict[str, t.Any]:
     """Bring the two rules with this prefix to the planned ones, and return the result of the task."""
     names, result = windows_firewall.name_rules(script.check_service_name(prefix)), Outcome()
     found = _read(host, names)
