@@ -78,7 +78,8 @@ def check_protection(action: Action, states: HostStates) -> Protection | None:
     host = _find_newest_log(states)
     if not host or action.plan["hosts"][host]["platform"] != "linux":
         return None
-    if not Reader.of_host(host, action.variables["hostvars"]).read_if_defined(repository.LOCATION):
+    reader = Reader.of_host(host, action.variables["hostvars"])
+    if not reader.read_if_defined(repository.LOCATION) or job_timers.only_reads(action, host, reader):
         return None
     planned = action.plan["hosts"][host]
     access = stored_task.Access(action.plan["cluster_name"], repository.locate(planned))
