@@ -24,7 +24,6 @@ if t.TYPE_CHECKING:
     from .server_scavenge import NodeFiles
 
 _NAMED_STREAMS = 10
-_FOR_TIMERS = f"For scheduled scavenges, put {ACCEPT} into the inventory, and run playbook site"
 
 
 class Guard:
@@ -120,11 +119,12 @@ class Guard:
         return ServiceError(
             f"not scavenged, because that can erase misnumbered events up to position {last}, such as those of {names}",
             where=self._params["name"],
-            hint=f"Save them and the later events of their streams from $all, and then accept them. {_FOR_TIMERS}",
+            hint="Save them and the later events of their streams from $all, and then accept them",
             codes=[CODE],
             remedies=[
                 Remedy("To list all", Playbook("verify_data")),
                 Remedy("When they are saved", Again({ACCEPT: str(last)}), discards="these events"),
+                Remedy(f"For scheduled scavenges, after you have put {ACCEPT} into the inventory", Playbook("site")),
             ],
         )
 
