@@ -26,6 +26,20 @@ if t.TYPE_CHECKING:
 _NAMED_STREAMS = 10
 
 
+class _Filters(t.NamedTuple):
+    """The nodes that run with the filter ``on``, and those that are ``silent``."""
+
+    on: list[str]
+    silent: list[str]
+
+    @property
+    def doubt(self) -> str:
+        """Why the filter is not known to be off everywhere; empty if it is."""
+        if self.on:
+            return f"the stream existence filter is on for {', '.join(self.on)}"
+        return f"it is not known whether the filter is off for {', '.join(self.silent)}" if self.silent else ""
+
+
 class Guard:
     """The check of one node. ``params``: the arguments of es_scavenge. ``notes``: for the operator."""
 
@@ -41,7 +55,7 @@ class Guard:
         if not self._is_needed:
             return
         if not self._files.can_read_log:
-            self._require_covered("on Windows", is_at_risk=not self._are_filters_off())
+            self._require_covered("on Windows", self._ask_for_filters().doubt)
             return
         stored = checked_numbers.read(self._files.data)
         if stored and stored.last > self._accepted and (stream := self._read_stream(stored.last)) is not None:
@@ -60,7 +74,9 @@ class Guard:
     def _check(self, keep_alive: t.Callable[[], None]) -> None:
         """Read the whole log, unless the stored result still holds."""
         db, name = self._files.data, self._params["name"]
-        are_off, stored = self._are_filters_off(), checked_numbers.read(db)
+        filters, stored = self._ask_for_filters(), checked_numbers.read(db)
+        # A silent node keeps a check from becoming lasting, but does not undo one that it has passed.
+        are_off = not filters.on if stored and stored.is_lasting else not filters.doubt
         if not (are_off and stored and stored.is_lasting):
             self._require_current()
         now = checked_numbers.describe(db, self._files.index)
@@ -72,27 +88,30 @@ class Guard:
             checked_numbers.write(db, stored._replace(is_lasting=False))
         rate = self._params.get("verify_rate") or 0
         found = event_numbers.check(db, locate_temporary_files(), accepted=self._accepted, rate=rate, follow=keep_alive)
-        checked_numbers.store(db, now, found, is_lasting=are_off)
+        checked_numbers.store(db, now, found, is_lasting=not filters.doubt)
         if found.count:
             raise self._report_events([event.stream for event in found.events], found.last)
         if found.failure:
-            self._require_covered(f"after an error ({found.failure})", is_at_risk=True)
+            self._require_covered("to the end", found.failure)
         elif not found.is_whole:
-            self._require_covered("in encrypted or unreadable chunks", is_at_risk=not are_off)
+            self._require_covered("in encrypted or unreadable chunks", filters.doubt)
 
-    def _are_filters_off(self) -> bool:
-        """Tell whether every node of the cluster says that it runs without the filter."""
+    def _ask_for_filters(self) -> _Filters:
+        """Ask every node of the cluster whether it runs with the filter."""
         cluster = self._params["cluster"]
-        targets = nodes.list_database_nodes(cluster["endpoints"])
+        targets, found = nodes.list_database_nodes(cluster["endpoints"]), _Filters([], [])
         if len(targets) < (cluster.get("cluster_size") or 0):
-            return False
+            found.silent.append("the nodes that cluster.endpoints lacks")
         for target, answer in zip(targets, self._admin.get(targets, "/info/options")):
             if answer.status == 401:
                 raise self._admin.refusal(target, "read the options of nodes")
-            if answer.error or filter_state.is_running(parse_json(answer.body)):
-                explanations.explain(f"{target.name} has the stream existence filter, or does not say")
-                return False
-        return True
+            if answer.error:
+                found.silent.append(target.name)
+            elif filter_state.is_running(parse_json(answer.body)):
+                found.on.append(target.name)
+        if found.doubt:
+            explanations.explain(found.doubt)
+        return found
 
     def _require_current(self) -> None:
         """Refuse a node that has not yet received all events that were written with the filter."""
@@ -128,13 +147,14 @@ class Guard:
             ],
         )
 
-    def _require_covered(self, place: str, *, is_at_risk: bool) -> None:
+    def _require_covered(self, place: str, doubt: str) -> None:
         """Let a log pass that cannot be read if nothing shows that the filter was used, or all of it is accepted."""
         text = f"the event numbers cannot be checked {place}"
-        if (is_at_risk or self._files.has_stream_filter()) and self._accepted < (end := self._files.read_log_end()):
+        if (doubt or self._files.has_stream_filter()) and self._accepted < (end := self._files.read_log_end()):
+            reason = doubt or "this node has had the stream existence filter"
             margin = end + CHUNK_BYTES  # the log grows until the next run
             raise ServiceError(
-                f"not scavenged, because that can erase misnumbered events: {text}",
+                f"not scavenged, because that can erase misnumbered events: {text}, and {reason}",
                 where=self._params["name"],
                 hint=f"Such a log needs {ACCEPT} until every node runs without the stream existence filter, and you "
                 f"have deleted {STREAM_FILTER_DIRECTORY} in its index directory",

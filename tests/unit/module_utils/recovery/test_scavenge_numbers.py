@@ -124,7 +124,7 @@ def test_a_verification_counts_only_under_the_same_leader(cluster: Cluster, has_
     assert cluster.readings == has_election
 
 
-@pytest.mark.parametrize("change", ["repair", "restore", "own filter", "site", "damage", ON, SILENT])
+@pytest.mark.parametrize("change", ["repair", "restore", "own filter", "site", "damage", ON])
 def test_the_log_is_read_again_after(cluster: Cluster, change: str) -> None:
     cluster.scavenge()
     if change == "repair":
@@ -205,3 +205,22 @@ def test_the_note_of_release_4_0_0_is_read() -> None:
     stored = checked_numbers.parse((STORED / "last-numbering").read_bytes())
     assert stored
     assert (stored.position, stored.last, stored.filter_time, stored.is_lasting) == (9100, 8640, 0, True)
+
+
+@pytest.mark.parametrize(("was_checked", "readings"), [(True, 1), (False, 2)])
+def test_a_silent_node_neither_undoes_a_check_nor_makes_one_last(
+    cluster: Cluster, was_checked: bool, readings: int
+) -> None:
+    if was_checked:
+        cluster.scavenge()
+    cluster.filters[2] = SILENT
+    for _round in range(2):
+        cluster.log.elect()
+        cluster.scavenge()
+    assert cluster.readings == readings
+
+
+def test_a_refusal_names_the_silent_node(cluster: Cluster) -> None:
+    cluster.files.can_read_log, cluster.filters[2] = False, SILENT
+    with pytest.raises(ServiceError, match="not known whether the filter is off for es3/database"):
+        cluster.scavenge()
