@@ -451,6 +451,14 @@ codes:
       Enable time synchronisation on the hosts and on the controller, for example with chrony, systemd-timesyncd or
       `w32tm /resync`.
 
+  clone-passwords:
+    severity: [refusal]
+    meaning: >-
+      `eventstore_clone_of` says that this cluster is a clone, and the log that playbook `restore` has chosen may still
+      have the passwords of the original cluster.
+    remedy: >-
+      Use playbook `clone` for that state. It replaces the passwords before any node starts.
+
   closed-directory:
     severity: [preflight]
     meaning: >-
@@ -1842,6 +1850,14 @@ codes:
       A host has a node from before a promotion, or could have one. With new files or certificates, that node would
       reconnect the two sites.
 
+  overtaken:
+    severity: [refusal]
+    meaning: >-
+      Another run has restored, repaired, moved, promoted or stopped a node since this run made its plan. The plan is
+      out of date, so this run does not carry it out.
+    remedy: >-
+      Find out who else is working on the cluster, and run playbook `status`. The work may already be done.
+
   own-seed:
     severity: [inventory]
     meaning: >-
@@ -2217,8 +2233,8 @@ codes:
   restore-unfinished:
     severity: [unhealthy, start]
     meaning: >-
-      A restore started replacing data, but has not yet confirmed that the cluster is healthy. It is still running or
-      has failed. A partly restored node is not started.
+      A restore started replacing data, but has not yet confirmed that the cluster is healthy and has its users. It is
+      still running or has failed. A partly restored node is not started.
     remedy: >-
       Run the command that playbook `status` shows. It keeps the events that were written since the nodes started.
 
