@@ -13,12 +13,10 @@
   when: __repair_plan.exchanges
 
 - name: Stop the node
-  ansible.builtin.import_role:
-    name: eventstore.cluster.services
-    tasks_from: service
-  vars:
-    services_state: stopped
-    services_only: ["{{ __repair_plan.service }}"]
+  eventstore.cluster.es_step:
+    run: repair.stop
+    node: "{{ __repair_node }}"
+  register: services_results
   when: __repair_plan.stops
 
 - name: Exchange the files

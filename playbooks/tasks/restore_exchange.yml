@@ -16,11 +16,3 @@
 - name: Wait until all nodes are in sync
   eventstore.cluster.es_step: {run: restore.wait}
   run_once: true
-
-- name: Record the end of the restore
-  eventstore.cluster.es_step: {run: restore.finish}
-
-- name: Say what was restored
-  eventstore.cluster.es_step: {run: restore.summarize}
-  register: __restore_done
-  run_once: true

@@ -84,6 +84,13 @@ def find(action: Action) -> AdminLogin:
     return kept or AdminLogin(str(Reader.of(action).read_if_defined(USER_VARIABLE) or ADMIN))
 
 
+def find_lasting(action: Action) -> AdminLogin:
+    """Return the login that works once the users are set: eventstore_users can give it a new password."""
+    login = find(action)
+    listed = _read_listed_password(Reader.of(action), login.user)
+    return AdminLogin(login.user, listed) if listed else login
+
+
 def find_kept(action: Action) -> AdminLogin | None:
     known = kept_secrets.survey(action)
     if not known.text and (hosts := known.list_hosts(kept_secrets.DENIED)):

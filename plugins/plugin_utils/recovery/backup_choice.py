@@ -75,10 +75,11 @@ def _find_latest(request: RestoreRequest, listed: Listing | None, places: lookup
         Rule.CURRENT_LOG: places.stored.latest if places.stored else "",
     }
     name = pick_latest(names, sees_all_hosts=True)
+    latest = pick_latest({**names, Rule.INTERRUPTED: ""}, sees_all_hosts=True)
     if not names[Rule.INTERRUPTED]:
         _refuse_doubtful_latest(name, request, listed, places, nodes)
     # Up to a point, each backup gives the same events.
-    elif not request.until and (doubt := stale_restores.check_latest(nodes, name, newest)):
+    elif not request.until and (doubt := stale_restores.check_latest(nodes, name, latest or newest)):
         raise ServiceError.of(doubt)
     return name
 

@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from ...module_utils.common.errors import Playbook, Remedy
 from ...module_utils.host.coordination import ModuleFailed
+from ...module_utils.recovery.restore.steps import clone_guard
 from ...module_utils.service.providers.keep_installed import ALL, VERSION
 from ..service import service_calls
 from ..service.service_calls import Consent, Intent
@@ -74,6 +75,7 @@ def _intend(state: service_calls.State, run: RestoreRun, consent: Consent) -> In
         "eventstore_version": run.cluster["version"] if consent.last_version else "",
         "preflight_last_version": consent.last_version,
         "lost": ",".join(request.lost_hosts),
+        clone_guard.VARIABLE: request.original,  # it also shows that the passwords were checked
     }
     hold, part = (CLONE, ALL) if request.clone_of else ("restore", VERSION)
     return Intent(state, redefine=[part], hold=hold, hold_arguments=finishing)

@@ -99,6 +99,12 @@ class WindowsCopies(Copies):
         with self._task.open_windows() as host:
             return restore.look(host, query, orders)
 
+    def confirm(self, order: Order) -> None:
+        from ..windows import restore
+
+        with self._task.open_windows() as host:
+            restore.confirm(host, order)
+
     def finish(self, order: Order) -> bool:
         from ..windows import restore
 

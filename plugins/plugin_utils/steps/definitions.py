@@ -23,6 +23,7 @@ from ..common.inventory_variables import Reader
 from ..common.passwords import require_typed_passwords, warn_of_undefined
 from ..common.playbook_options import read_given
 from ..common.remote import notes
+from ..deploy import job_logins
 from ..deploy.lasting_secrets import require_logins
 from . import report
 
@@ -61,13 +62,15 @@ def apply(task: Task) -> StepResult:
     return done
 
 
-def show(task: Task) -> None:
+def show(task: Task) -> StepResult:
     """Print a line for each entry that was changed. It is a task of its own, so that the lines follow the diff."""
-    lines = []
-    for change in notes.recall(CHANGES) or ():
+    lines, changes = [], notes.recall(CHANGES) or []
+    of_jobs = job_logins.update_after_users(task, changes)
+    for change in changes:
         line = re.sub(" password$", " password set", change)
         lines.append(line.replace(": ", " would be changed: ", 1) if task.is_dry_run else line)
-    report.tell(task, lines=lines or ["The database has everything that the inventory defines"])
+    report.tell(task, lines=[*(lines or ["The database has everything that the inventory defines"]), *of_jobs])
+    return {"changed": bool(of_jobs)}
 
 
 def _read_variables(task: Task, password: str) -> Arguments:

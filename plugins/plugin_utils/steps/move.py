@@ -14,7 +14,7 @@ from ...module_utils.common.errors import HostError, Playbook
 from ...module_utils.deploy.plan.services import build_config_entries
 from ...module_utils.deploy.plan.waits import Absence
 from ...module_utils.host.coordination import Notes
-from ...module_utils.recovery import move_data
+from ...module_utils.recovery import move_data, overtaking
 from ..common import findings
 from ..common.action import TaskFailure
 from ..common.remote import notes
@@ -31,12 +31,14 @@ class Planned(t.NamedTuple):
 
     ``is_down``: its nodes move first, and without hooks. They may be unable to start where they are, and the quorum may
     need more than one of them. ``is_copied``: the copy was finished while they were stopped.
+    ``is_overtaken``: another run has moved the data, so this one leaves the services alone.
     """
 
     directories: dict[str, str]
     former: list[str]
     is_down: bool
     is_copied: bool = False
+    is_overtaken: bool = False
 
 
 PLANNED = Notes[Planned]("planned move", lasts_for_playbook=True)
@@ -80,6 +82,7 @@ def revive(task: Task) -> StepResult:
     planned = _recall(task)
     if planned.is_down or service.is_hung(task):
         return _SKIPPED
+    _require_as_planned(task)
     return service_calls.bring(task, replace(service.read_intent(task), unmoved=planned.directories))
 
 
@@ -89,8 +92,19 @@ def await_start(task: Task) -> StepResult:
     return turn.await_start(task, done=done)
 
 
+def _require_as_planned(task: Task) -> None:
+    """Fail if another run has moved the data of this host since this one has looked at them."""
+    planned = _recall(task).directories
+    if planned and not task.is_dry_run:
+        left = {str(moved.new): str(moved.old) for moved in _copy(task, check=True).moved}
+        if left != planned:
+            notes.keep(PLANNED.of(task.host), _recall(task)._replace(is_overtaken=True))
+            overtaking.refuse("has moved the data of this host", task.host)
+
+
 def stop(task: Task) -> StepResult:
     """Stop the services, if all other voters are in sync. Nodes that are down already cost the cluster nothing."""
+    _require_as_planned(task)
     intent = replace(service.read_intent(task), state="stopped", is_maintenance=not _recall(task).is_down)
     return service_calls.bring(task, intent)
 
@@ -108,6 +122,8 @@ def start_after_failure(task: Task) -> StepResult:
     But a node that was down has had no first copy, so the new directory may not exist.
     """
     planned, intent = _recall(task), replace(service.read_intent(task), state="started")
+    if planned.is_overtaken:
+        return _SKIPPED
     if planned.is_down and not planned.is_copied:
         return service_calls.bring(task, replace(intent, unmoved=planned.directories))
     return service_calls.bring(task, replace(intent, writable=list(planned.directories.values())))

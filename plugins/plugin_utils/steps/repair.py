@@ -80,6 +80,13 @@ def stage(task: Task, *, node: str) -> StepResult:
     return {"changed": size > 0, "transferred": size}
 
 
+def stop(task: Task, *, node: str) -> StepResult:
+    """Stop the service of a node, unless another run has made the plan obsolete."""
+    _open(task, node).confirm()
+    only = [_list_due(task.host)[node].service]
+    return service_calls.bring(task, replace(service.read_intent(task), state="stopped", only=only))
+
+
 def apply(task: Task, *, node: str) -> StepResult:
     """Exchange the files of the stopped node."""
     _open(task, node).apply(runs.find_hold_owner(task.host))

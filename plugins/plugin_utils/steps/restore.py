@@ -128,6 +128,17 @@ def _relay(task: Task, run: RestoreRun) -> None:
         restore_host.coordinate(task, run, "relay")
 
 
+def _retry_stop(task: Task, run: RestoreRun) -> StepResult:
+    restore_host.coordinate(task, run, "confirm")
+    return restore_services.retry_stop(task, run)
+
+
+def _stop(task: Task, run: RestoreRun) -> StepResult:
+    run.require_approved_plan()
+    restore_host.coordinate(task, run, "confirm")  # in the same task, because a run can stand still between two
+    return restore_services.stop(task, run)
+
+
 _OWN_STEPS: dict[str, t.Callable[[Task, RestoreRun], StepResult | None]] = {
     "describe_outside": _describe_outside,
     "warn": _warn,
@@ -135,8 +146,8 @@ _OWN_STEPS: dict[str, t.Callable[[Task, RestoreRun], StepResult | None]] = {
     "conclude": _conclude,
     "relay": _relay,
     "relay_outside": _relay_outside,
-    "retry_stop": restore_services.retry_stop,
-    "stop": restore_services.stop,
+    "retry_stop": _retry_stop,
+    "stop": _stop,
 }
 
 
@@ -144,7 +155,11 @@ _OWN_STEPS: dict[str, t.Callable[[Task, RestoreRun], StepResult | None]] = {
 
 
 def start(task: Task) -> StepResult:
-    return restore_services.start(task, restore_host.open_run(task))
+    """Start the services. A run that has not stopped them must not release the holds of another one."""
+    run = restore_host.open_run(task)
+    if not run.plan.must_replace:
+        restore_host.coordinate(task, run, "confirm")
+    return restore_services.start(task, run)
 
 
 def review(task: Task) -> None:
@@ -178,9 +193,8 @@ def finish(task: Task) -> StepResult:
     return {"changed": restore_host.coordinate(task, run, "tidy") or has_finished}
 
 
-def summarize(task: Task) -> StepResult:
-    """Say what was restored. ``is_whole``: on all hosts, so that the database has the users of the backup."""
+def summarize(task: Task) -> None:
+    """Say what was restored."""
     run = restore_host.open_run(task)
     if not run.request.other_hosts:
         restore_host.coordinate(task, run, "summarize")
-    return {"is_whole": not run.request.other_hosts}

@@ -17,7 +17,7 @@ from ...module_utils.recovery.restore.steps.coordinator import RestoreCoordinato
 from ...module_utils.recovery.restore.steps.planner import Refusal
 from ...module_utils.recovery.restore.steps.request import RestoreRequest
 from ...module_utils.recovery.restore.steps.run import RestoreRun
-from ..common import runs, terminal
+from ..common import admin_login, runs, terminal
 from ..common.action import TaskFailure
 from ..common.inventory_variables import Reader
 from ..common.playbook_options import read_given
@@ -82,6 +82,7 @@ def read_request(task: Task) -> RestoreRequest:
     is_clone = Operation.of_playbook(task.variables["services_hold"]).traits.is_clone
     clone_of = read("eventstore_clone_of") if is_clone else ""
     copy = (notes.recall(clone_steps.COPY) or "") if clone_of else ""  # which is among this cluster's own backups
+    original = "" if clone_of else read("eventstore_clone_of")
     return RestoreRequest(
         plan["cluster_name"],
         hosts=hosts,
@@ -92,6 +93,7 @@ def read_request(task: Task) -> RestoreRequest:
         backup=given.read("backup_name") or "",
         until=host_backups.read_until(task),
         clone_of=clone_of,
+        original=original if original and admin_login.has_own_users(plan) else "",
         clone_copy=copy,
         stop_cluster=given.read("stop_cluster") or "",
         restore_again=given.read("restore_again") or "",

@@ -45,6 +45,11 @@ def restore_backup(host: WindowsHost, order: Order, *, only_copies: bool = False
         return done._replace(previous=mirror.translate(done.previous))
 
 
+def confirm(host: WindowsHost, order: Order) -> None:
+    with _open_target(host, order) as (_mirror, target):
+        node_restore.require_as_planned(target)
+
+
 def finish(host: WindowsHost, order: Order) -> bool:
     with _open_target(host, order) as (_mirror, target):
         return node_restore.record_end(target, check=host.check_mode)

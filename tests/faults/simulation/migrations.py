@@ -279,6 +279,7 @@ class Migration:
             is_running=node.runs,
             options={"RunProjections": "System"},
             hold=hold.operation if hold else "",
+            holder=hold.owner if hold else "",
             migration=hold.migration if hold else None,
         )
 
@@ -489,7 +490,7 @@ class ModelHosts:
         self.world.lines.append(line)
 
     def locate(self, node: hosts.Node) -> Receiver:
-        return node.locate_files(self._held.get(node.host, self._owner))
+        return node.locate_files(self._held.get(node.host, ""))
 
     def describe_software(self, _node: hosts.Node) -> Software:
         return Software("", "26.1.0")
@@ -504,9 +505,8 @@ class ModelHosts:
         operation = function.__name__
         if operation == "require_privacy":  # the model starts no server
             return None
-        require(
-            host.startswith(NEW) and (host == self._host or operation == "list_epochs"), f"{operation} ran on {host}"
-        )
+        is_question = operation in ("list_epochs", "describe_change")
+        require(host.startswith(NEW) and (host == self._host or is_question), f"{operation} ran on {host}")
         self.world.happen(f"call {operation}")
         self._reach(host)
         if operation == "rehearse":
@@ -514,9 +514,9 @@ class ModelHosts:
             return {path: Answer(200, body) for path, body in bodies.items()}
         if operation == "clear":
             self.world.has_switched = False
-        is_harmless = operation in ("inspect", "enter", "reopen", "list_epochs", "scan_log")
+        is_harmless = is_question or operation in ("inspect", "enter", "reopen", "scan_log")
         require(is_harmless or not self.world.nodes[host].runs, f"{operation} ran beside the node of {host}")
-        with self._use_disk(host, writes=operation not in ("inspect", "list_epochs")):
+        with self._use_disk(host, writes=not is_question and operation != "inspect"):
             return call_here(function, *arguments, **keywords)
 
     def _reach(self, host: str) -> None:
@@ -622,6 +622,9 @@ class ModelHosts:
             return dict.fromkeys(names, "Stopped")
         self.world.paused[NEW] &= PROJECTION not in names
         return {}
+
+    def update_jobs(self) -> None:
+        self.world.happen(f"jobs of {self._host}")
 
     def set_users(self) -> list[str]:
         return []

@@ -73,7 +73,6 @@ from tests.faults.simulation.storage import KEEP_DAYS, Storage
 NAME = "orders"
 CONTESTED = "backup-contested"
 RESERVE_BYTES = node_copy.RESERVE_BYTES  # that must stay free on a data disk
-_OWNER = "operator@controller:1:simulation"
 _MODULES: dict[str, t.Callable[[Values, bool], Values]] = {
     "es_backup": lambda given, check: node_upload.run(_fill(es_backup.ARGUMENTS, given), check=check),
     "es_step": lambda given, _check: calls.serve(given["call"]),
@@ -122,6 +121,9 @@ class Round(t.NamedTuple):
 
 
 class Services(t.Protocol):
+    def begin_task(self) -> None:
+        """Learn that the playbook is between two tasks, where another run can overtake it."""
+
     def announce(self, step: str) -> None:
         """Learn that a step of the playbook is about to run on a host."""
 
@@ -140,7 +142,7 @@ class Product:
         self.cluster, self.machines, self.output, self.storage = cluster, machines, output, storage
         self._uploaders: dict[Node, continuous.Uploader] = {}
         self._backup_requests: list[Node] = []
-        self.has_streams, self.last_upload = True, 0
+        self.has_streams, self.last_upload, self.run_count = True, 0, 0
         self.planned_voters = {node.host for node in cluster.nodes if node.is_voter}
 
     @contextlib.contextmanager
@@ -302,8 +304,7 @@ class Product:
     def restore(self, services: Services, options: Values) -> None:
         """Run the playbook as with --forks 1."""
         run = _Run(self, services, "restore", options)
-        *steps, _users = playbooks.load("restore.yml")[-1]["tasks"]  # the simulated nodes have no users
-        run.play.run(steps, run.play.hosts)
+        run.play.run(playbooks.load("restore.yml")[-1]["tasks"], run.play.hosts)
 
     def repair(self, services: Services, options: Values, node: Node) -> None:
         """Run the playbook's turn for one node."""
@@ -345,7 +346,9 @@ class _Run:
         self.product, self._services, self._playbook, self._options = product, services, playbook, options
         self.nodes = {node.host: node for node in product.cluster.present}
         self.plan = self._make_plan()
-        constants.DEFAULT_LOCAL_TMP = tempfile.mkdtemp(dir=product.machines.controller)  # type: ignore[attr-defined]
+        product.run_count += 1
+        self._owner = f"operator@controller:{product.run_count}:simulation"
+        self._directory, self._last_task = tempfile.mkdtemp(dir=product.machines.controller), object()
         hostvars: dict[str, Values] = {}
         for host, node in self.nodes.items():
             hostvars[host] = {"preflight_look": _look(node), "eventstore_backup_dir": node.backups, "ansible_facts": {}}
@@ -376,6 +379,11 @@ class _Run:
 
     def perform(self, task: Task) -> Values:
         node = self.nodes[task.host]
+        this_task = (task.name, task.arguments, task.variables.get("__job_task"), task.variables.get("promotion_step"))
+        if this_task != self._last_task:
+            self._last_task = this_task
+            self._services.begin_task()
+        constants.DEFAULT_LOCAL_TMP = self._directory  # type: ignore[attr-defined]
         if task.name == "services":
             self.control(node, task.arguments.get("services_state", "started"), is_check=task.is_check)
         elif task.name == "preflight":
@@ -383,6 +391,8 @@ class _Run:
         elif task.name == "es_step":
             task = task._replace(arguments=playbooks.render(task.arguments, task.variables))
             job = task.arguments["run"].partition(".")[0]
+            if job == "access":  # the simulated nodes have no users
+                return {}
             return {"restore": self._restore, "repair": self._repair}.get(job, self._promote)(task)
         elif task.name not in _WITHOUT_DATA:
             raise LookupError(f"the playbook has a new task {task.name}: handle it here, or add it to _WITHOUT_DATA")
@@ -396,7 +406,7 @@ class _Run:
 
     def _repair(self, task: Task) -> Values:
         step = task.arguments["run"].partition(".")[2]
-        if step != "require_intact":  # it only reads a note
+        if step not in ("stop", "require_intact"):  # the stop announces itself, and the other only reads a note
             self.announce(step)
         return _require_success(self.act(task._replace(name="repair")))
 
@@ -409,6 +419,8 @@ class _Run:
             return {}
         if job != "promote" or step in ("choose_fence", "fence", "await_log", "finish"):
             return {}
+        if step in ("hold", "stop"):
+            _require_success(self.act(task._replace(name="promote", arguments={"run": "promote.require_as_seen"})))
         if step in ("hold", "stop", "start"):
             self.control(node, "started" if step == "start" else "stopped", is_check=task.is_check)
         else:
@@ -419,15 +431,18 @@ class _Run:
     def announce(self, step: str) -> None:
         self._services.announce(step)
 
-    def control(self, node: Node, state: str, *, is_check: bool) -> None:
+    def control(self, node: Node, state: str, *, is_check: bool, arguments: Values | None = None) -> None:
+        if owner := runs.find_hold_owner(node.host):
+            _refuse(filter(None, [holds.check_own(holds.read_hold(node.config), owner, node.host)]))
         if state == "stopped" and not is_check:
             self._services.announce("stop")
-            holds.acquire(node.config, self._playbook, _OWNER, arguments={"stop_cluster": NAME})
-            runs.note_hold(node.host, "db", _OWNER)
+            holds.acquire(node.config, self._playbook, self._owner, arguments=arguments or {"stop_cluster": NAME})
+            runs.note_hold(node.host, "db", self._owner)
             self._services.stop(node)
         elif not is_check:
             self._services.announce("start")
             holds.release(node.config)
+            runs.note_hold(node.host, "db", "")
             self._services.start(node)
 
     def act(self, task: Task) -> Values:
@@ -515,7 +530,8 @@ class _Restore(_Action, es_step.ActionModule):  # type: ignore[misc]  # as above
 
     def run_step(self, name: str, arguments: Values, *, check: bool = False) -> Values:  # type: ignore[override]
         assert name == "es_service"
-        self._run.control(self._run.nodes[self.host], arguments["state"], is_check=check)
+        typed = {name: text for name, text in arguments["cluster"]["hold_arguments"].items() if text}
+        self._run.control(self._run.nodes[self.host], arguments["state"], is_check=check, arguments=typed)
         return {}
 
 
@@ -529,6 +545,11 @@ class _Repair(_Action, es_step.ActionModule):  # type: ignore[misc]  # as above
         if result.get("failed"):
             raise ModuleFailed(result)
         return calls.unpack(host, function, result)
+
+    def run_step(self, name: str, arguments: Values, *, check: bool = False) -> Values:  # type: ignore[override]
+        assert name == "es_service"
+        self._run.control(self._run.nodes[self.host], arguments["state"], is_check=check)
+        return {}
 
 
 _STAND_INS: dict[str, type[_Action]] = {"promote": _Promotion, "restore": _Restore, "repair": _Repair}

@@ -23,6 +23,12 @@ def switch_sites(world: World) -> None:
 
 
 def _fail_over(world: World) -> None:
+    lose_voters(world)
+    _promote(world, ("stop", "mark", "start"))
+    world.count("failover")
+
+
+def lose_voters(world: World) -> None:
     """Lose all voters. The cluster must go on with all that the best replica has."""
     cluster = world.cluster
     world.start_all()
@@ -39,11 +45,15 @@ def _fail_over(world: World) -> None:
     world.has_lost_logs = True
     world.product.planned_voters = {node.host for node in replicas}
     world.tell("the voters are lost")
-    _promote(world, ("stop", "mark", "start"))
-    world.count("failover")
 
 
 def _fail_back(world: World, lost: list[Node]) -> None:
+    bring_back(world, lost)
+    _promote(world, ("stop", "put_aside", "rewind", "start"))
+    world.count("failback")
+
+
+def bring_back(world: World, lost: list[Node]) -> None:
     """Let the old site return, after it has gone on by itself."""
     world.start_all()
     if world.chance(0.7):
@@ -51,8 +61,6 @@ def _fail_back(world: World, lost: list[Node]) -> None:
     for node in lost:
         node.is_lost = False
     world.tell("the lost site returns")
-    _promote(world, ("stop", "put_aside", "rewind", "start"))
-    world.count("failback")
 
 
 def _promote(world: World, steps: tuple[str, ...]) -> None:

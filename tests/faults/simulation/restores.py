@@ -13,7 +13,7 @@ from tests.faults.simulation.node import Node
 from tests.faults.simulation.product import NAME, RESERVE_BYTES
 from tests.faults.simulation.reader import require
 from tests.faults.simulation.targets import Target
-from tests.faults.simulation.watch import End, Kill, Meanwhile, Outcome, Watch
+from tests.faults.simulation.watch import End, Kill, Meanwhile, Outcome, Overtaking, Watch
 from tests.faults.simulation.world import World
 
 _NOT_IN_LOG, _SCAVENGED, _CORRUPT, _NO_SPACE = "point-not-in-log", "point-scavenged", "restore-corrupt", "restore-space"
@@ -140,6 +140,25 @@ def attempt(world: World, *, is_calm: bool) -> bool:
     is_done = _carry_on(request) if outcome.end is End.KILLED else _judge(request, outcome)
     world.machines.enlarge_disks()
     return is_done
+
+
+def overtake(world: World, target: Target, task: int, other: Target | None = None) -> Outcome | None:
+    """Let a restore stand still before a task, while the same command or one for the ``other`` target is run.
+
+    Clients write before it goes on. Return its outcome; None if it has no such task.
+    """
+    first, seconds = _Request(world, target, (), discards=False), list[Outcome]()
+    second = _Request(world, other, (), discards=False) if other else first
+
+    def happen() -> None:
+        seconds.append(second.run())
+        require(seconds[0].end is End.DONE, f"the second restore has failed: {seconds[0].message}")
+        activity.write(world)
+
+    watch = _RestoreWatch(first, None, None)
+    watch.overtaking = Overtaking(task, happen)
+    outcome = watch.run(lambda: world.product.restore(watch, {**target.options, "stop_cluster": NAME}))
+    return outcome if seconds else None
 
 
 def insist(world: World, target: Target) -> Outcome:

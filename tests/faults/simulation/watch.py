@@ -34,6 +34,13 @@ class Meanwhile(t.NamedTuple):
     happen: t.Callable[[World], None]
 
 
+class Overtaking(t.NamedTuple):
+    """Another run, which begins and ends while this one stands still before its task of this number."""
+
+    task: int
+    happen: t.Callable[[], object]
+
+
 class End(enum.Enum):
     DONE = "done"
     KILLED = "killed"
@@ -64,6 +71,8 @@ class Watch:
         self.may_delete: t.Container[Node] = ()
         self.copies: t.Container[File] = ()
         self.steps: list[str] = []
+        self.overtaking: Overtaking | None = None
+        self._task_count, self._is_overtaken = 0, False
         self._files: dict[Node, dict[str, File]] = {}
 
     def run(self, playbook: t.Callable[[], object]) -> Outcome:
@@ -98,6 +107,14 @@ class Watch:
         stopped = [node for node in self._files if not node.runs]
         return {file for node in stopped for file in {*_list_data(node).values()} - {*self._files[node].values()}}
 
+    def begin_task(self) -> None:
+        if self.overtaking and self.overtaking.task == self._task_count:
+            self.world.tell(f"the run stands still before its task {self._task_count}")
+            self.overtaking.happen()
+            self._files = {node: _list_data(node) for node in self.world.cluster.present}
+            self._is_overtaken = True
+        self._task_count += 1
+
     def announce(self, step: str) -> None:
         if step in self.steps[-1:]:
             return
@@ -119,6 +136,8 @@ class Watch:
     def stop(self, node: Node) -> None:
         if node.runs:
             self._require_unchanged(node, "while the node ran")
+            if self._is_overtaken:
+                raise Violation(f"{node.host} was stopped by a run whose work another one had done")
         self.world.cluster.stop(node)
 
     def start(self, node: Node) -> None:

@@ -97,6 +97,7 @@ class ListedBackup:
     read_status: t.Callable[[], Status] = field(compare=False, repr=False)
     epoch_id: str = ""
     version: str = ""
+    cluster: str = field(default="", compare=False)  # known only where its manifest was read
 
     @property
     def name(self) -> str:
@@ -159,6 +160,7 @@ def read_entry(directory: Path) -> ListedBackup:
         is_empty=backup.is_empty,
         read_status=lambda: Store.around(directory).read_status(backup.name),
         version=backup.version,
+        cluster=backup.cluster,
     )
 
 

@@ -23,6 +23,7 @@ from ...database.log.reader import Log
 from ...host.files import state_files
 from ...service.running import diagnosis
 from ...service.starting import holds
+from .. import overtaking
 from ..restore.choice import losses
 from ..restore.choice.candidates import CutFacts, describe_kept
 from . import failback
@@ -86,6 +87,15 @@ class Observation(t.NamedTuple):
 @read_only
 def observe(config: str, db: str) -> Observation:
     return Observation(survey(config, db), time.time())
+
+
+@read_only
+def require_as_seen(node: HeldNode, seen: overtaking.Seen) -> None:
+    """Raise ServiceError if another run has promoted, restored, stopped or released the node since it was seen."""
+    found = overtaking.read(node.config, node.db)
+    if _is_half_aside(node.config, node.db):  # such a log has no history, as in ``survey``
+        found = found._replace(history="")
+    overtaking.refuse(overtaking.describe_change(seen, found), node.config)
 
 
 def survey(config: str, db: str) -> LogFacts:

@@ -143,6 +143,7 @@ class Outage(SharedWork):
         """Disable the projections, which makes each write a checkpoint. Otherwise they would replay old events."""
         if not self._projections:
             return False
+        self._require_not_overtaken()
         with self._open_old_leader() as leader:
             late = self._send_to_projections(leader, projection_commands.DISABLE, self._projections)
         if late:
@@ -153,6 +154,7 @@ class Outage(SharedWork):
         return True
 
     def stop(self) -> bool:
+        self._require_not_overtaken()
         for node in self._own:
             self._remember(step_notes.COUNT.of(node.name), None)  # it has run since
         self._progress.note_stop(self._host)
@@ -224,7 +226,10 @@ class Outage(SharedWork):
 
     def claim_new(self) -> bool:
         """Hold the nodes that this run will start. Another run that holds them later then keeps it from doing so."""
-        return self._is_down() and self._stop_services()
+        if not self._is_down():
+            return False
+        self._require_not_overtaken()
+        return self._stop_services()
 
     def _is_down(self) -> bool:
         return any(node.hold or not node.is_running for node in self._own)
@@ -300,6 +305,10 @@ class Outage(SharedWork):
         states = list_names([f"{name} ({state})" for name, state in late.items()])
         remedies = [retry, Remedy("To leave them disabled", accept)]
         raise ServiceError(f"these projections were not enabled: {states}", codes=[PROJECTIONS], remedies=remedies)
+
+    def update_jobs(self) -> bool:
+        self._hosts.update_jobs()
+        return False
 
     def finish(self) -> bool:
         return self._enter(record.FINISHED, self._projections)  # they stay disabled on the old cluster

@@ -10,6 +10,7 @@ from ...cluster.admin import projection_commands
 from ...common.errors import EventStoreError, Problem, ServiceError
 from ...deploy.upgrade.obstacles.log_checks import LogScan, scan_log
 from ...host.coordination import ModuleFailed
+from .. import overtaking
 from . import comparison, refusals, situation, step_notes
 from .comparison import Catalog
 from .hosts import OLD, Answer, Hosts, Node, Request, Source
@@ -39,6 +40,25 @@ class SharedWork:
     def _call(self, function: t.Callable[P, R], /, *arguments: P.args, **keywords: P.kwargs) -> R:
         return self._hosts.call(self._host, function, *arguments, **keywords)
 
+    def _require_not_overtaken(self) -> None:
+        """Before a stop, raise ServiceError if another run has switched, returned or begun to since this one began.
+
+        Such a run leaves its traces on every new node, so an old host asks the first of them. That one may be broken,
+        which is a reason to go back. A rollback has only just looked at the hosts.
+        """
+        now = self._now
+        own = [node for node in now.new.nodes if node.host == self._host]
+        reached = [node for node in now.new.nodes if node.host not in self._wish.lost]
+        for node in () if now.rollback else own or reached[:1]:
+            files, record = self._hosts.locate(node), now.usage[node.name].record
+            try:
+                change = self._hosts.call(node.host, files.describe_change, node.holder, record)
+            except (EventStoreError, ModuleFailed):
+                if own:
+                    raise
+                return
+            overtaking.refuse(change, node.name)
+
     def _stop_services(self) -> bool:
         has_changed = self._hosts.stop_services()
         self._remember(step_notes.IS_DOWN.of(self._host), True)
@@ -54,6 +74,7 @@ class SharedWork:
 
     def hold(self) -> bool:
         """Stop the new nodes, and look at their logs again: a client may have written since the run began."""
+        self._require_not_overtaken()
         self._progress.note_stop(self._host)
         has_changed = self._stop_services()
         for node in self._own:

@@ -18,6 +18,7 @@ from ...database.move_aside import DB, DataDirectories, locate_data_directories
 from ...service.running import diagnosis
 from ...service.starting import holds
 from ...service.units import planned
+from .. import overtaking
 from ..backup import store
 from ..repository import settings, storage
 from . import examination, executor, stored_chunks
@@ -29,13 +30,14 @@ BUSY = "a restore or another repair of this node is in progress"
 class Examined(t.NamedTuple):
     """``own``: None in a dry run that finds an interrupted repair. ``is_whole``: all of its files were read.
 
-    ``is_held``: an interrupted run has left the node stopped.
+    ``is_held``: an interrupted run has left the node stopped. ``set_aside``: the names of its before-restore-TIME.
     """
 
     was_interrupted: bool
     own: Copy | None
     is_whole: bool = False
     is_held: bool = False
+    set_aside: t.Sequence[str] = ()
 
 
 @dataclass(frozen=True)
@@ -79,13 +81,26 @@ class CorruptNode:
                     return Examined(was_interrupted=True, own=None)
             if not db.is_dir() or not data_directory.is_database(path.name for path in db.iterdir()):
                 raise ServiceError("there is no database to repair", where=str(db), remedies=[SEE_STATUS])
+            set_aside = self._list_set_aside()
             own = examination.describe(self.host, self.name, self._data, has_archive=self.has_archive)
             is_held, reread = holds.read_hold(self.config) is not None, set(own.reported)
             suspects = diagnosis.list_suspects(str(db), self.log)
             is_whole = examination.examine(own, suspects, is_urgent=is_held or is_urgent)
             if not check:
                 examination.store_findings(own, reread)
-            return Examined(was_interrupted, own, is_whole, is_held)
+            return Examined(was_interrupted, own, is_whole, is_held, set_aside)
+
+    def _list_set_aside(self) -> list[str]:
+        return [path.name for path in data_directory.DataDirectory(self._data[DB]).list_set_aside()]
+
+    @read_only
+    def require_as_examined(self, set_aside: t.Sequence[str], tag: str) -> None:
+        """Raise ServiceError if another run has exchanged files of the node, or has dropped those staged as ``tag``."""
+        where = f"{self.host}/{self.name}"
+        for name in sorted({*self._list_set_aside()} - {*set_aside}):
+            overtaking.refuse(f"has replaced files of this node, and kept the old ones in {name}", where)
+        if tag and exchange.Exchange(self._data, tag).journal.purpose != executor.PURPOSE:
+            overtaking.refuse("has deleted the files that this run had staged", where)
 
     def begin(self, plan: Plan, *, check: bool) -> tuple[str, dict[str, Path]]:
         """Check the space, and create the staging directories. Return their name and their paths."""

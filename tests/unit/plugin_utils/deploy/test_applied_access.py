@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.a
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Unauthorized
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.streams import RIGHTS
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.users import Wanted
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, GossipError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, ConfigError, GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import preflight
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
@@ -76,8 +76,8 @@ def test_without_users_and_an_acl_no_node_is_asked() -> None:
 
 def test_a_restore_that_cannot_log_in_says_first_that_the_data_are_back(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(access, "restore", Mock(side_effect=GossipError("the password of user admin is wrong")))
-    with pytest.raises(TaskFailure, match=r"^The data are back.*admin is wrong.*cluster\.users"):
-        after_start.finish_restore(make_action("3.4.0", is_new=False))
+    with pytest.raises(TaskFailure, match=r"^The data are back.*admin is wrong.*the same command again"):
+        after_start.finish_restore(make_action("3.4.0", is_new=False), Again())
 
 
 @pytest.mark.parametrize("listed", [[], [Wanted("ann", "new")]])
@@ -141,7 +141,7 @@ def test_a_creation_that_playbook_users_has_ended_does_not_stay_open_in_silence(
 def test_a_restore_that_loses_its_host_says_first_that_the_data_are_back(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(after_start, "_regain_login", Mock(side_effect=AnsibleConnectionFailure("es1 is down")))
     with pytest.raises(TaskFailure, match=r"^The data are back.*es1 is down"):
-        after_start.finish_restore(make_action("26.0.4", is_new=False))
+        after_start.finish_restore(make_action("26.0.4", is_new=False), Again())
 
 
 @pytest.mark.parametrize(("release", "names_acl"), [("2.4.0", False), ("3.0.0", True)])
@@ -173,6 +173,6 @@ def test_a_restored_database_without_tls_must_accept_the_generated_login(monkeyp
     action.login, action.load_trust = AdminLogin("admin", "generated", is_kept=True), Mock()
     admin.get.return_value = [SimpleNamespace(status=401, text="HTTP status 401")]
     with pytest.raises(TaskFailure, match=r"^The data are back.*generated password of admin"):
-        after_start.finish_restore(action)
+        after_start.finish_restore(action, Again())
     admin.get.return_value = [SimpleNamespace(status=200)]
-    assert not after_start.finish_restore(action).is_changed
+    assert not after_start.finish_restore(action, Again()).is_changed

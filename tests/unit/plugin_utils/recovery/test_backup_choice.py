@@ -37,9 +37,10 @@ def find(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Find:
     return run
 
 
-def test_latest_is_refused_if_it_may_mean_a_backup_made_after_the_restore(find: Find) -> None:
+@pytest.mark.parametrize("note", [OF_2_4, OF_2_5])
+def test_latest_is_refused_if_the_nodes_of_a_restore_of_another_backup_have_started(find: Find, note: str) -> None:
     with pytest.raises(ServiceError, match=f"backup_name={OLD}.*backup_name={NEW}") as refusal:
-        find(OF_2_4, "latest")
+        find(note, "latest")
     assert refusal.value.facts()["codes"] == ["restore-unfinished"]
     assert [find(OF_2_4, name) for name in (OLD, NEW)] == [OLD, NEW]
 
@@ -53,15 +54,16 @@ def test_restore_again_is_refused_until_the_restore_is_finished(find: Find) -> N
 
 @pytest.mark.parametrize(("note", "is_held"), [(OF_2_5, False), (OF_2_4, True)])
 def test_a_restore_that_is_certainly_unfinished_is_resumed(find: Find, note: str, is_held: bool) -> None:
-    assert find(note, "latest", is_held=is_held, restore_again="orders") == OLD
+    assert find(note, "latest" if is_held else OLD, is_held=is_held, restore_again="orders") == OLD
 
 
-@pytest.mark.parametrize("latest", [OLD, "20260101T120000Z-es1-database", ""])
-def test_latest_resumes_the_restore_if_no_backup_was_made_since(find: Find, latest: str) -> None:
+@pytest.mark.parametrize("latest", [OLD, ""])
+def test_latest_resumes_the_restore_if_there_is_no_other_latest_backup(find: Find, latest: str) -> None:
     assert find(OF_2_4, "latest", latest=latest) == OLD
 
 
 LOG = f"20260104T000000Z-log-200-0123abcd-after-{NEW}"
+HELD = {"restore": f"{LOG}@1", "hold": {"arguments": {"backup_name": LOG}}}
 STORED = {"backups": [{"name": OLD}, {"name": NEW}], "latest": LOG, "error": None, "doubt": None}
 Ask = t.Callable[..., dict[str, t.Any]]
 
@@ -106,7 +108,7 @@ def ask(tmp_path: Path) -> Ask:
         (NEW, {"can_receive": True, "check": True, "away": [NEW]}, "is_away shown"),
         ("latest", {"stored": STORED, "check": True}, "is_away is_stored"),
         (f"{LOG}2", {"stored": STORED}, "is_away problem"),
-        ("latest", {"stored": {**STORED, "latest": NEW}, "node": {"restore": f"{LOG}@1"}}, "is_away is_stored"),
+        ("latest", {"stored": {**STORED, "latest": NEW}, "node": HELD}, "is_away is_stored"),
     ],
 )
 def test_the_result_says_where_the_backup_comes_from(

@@ -188,3 +188,16 @@ def test_after_a_failure_a_node_gets_the_new_directory_only_if_that_exists(
 def test_nothing_moves_if_a_host_has_dropped_out() -> None:
     with pytest.raises(AnsibleActionFail, match="es2 could not be checked"):
         run_step("move.require_hosts", {"ansible_play_hosts": ["es1"], "ansible_play_hosts_all": ["es1", "es2"]})
+
+
+def test_a_move_that_another_run_has_done_leaves_the_services_alone(tmp_path: Path) -> None:
+    Database(tmp_path / "old").write(1500)
+    config, options = tmp_path / "database.yaml", {"Db": f"{tmp_path}/new"}
+    config.write_text(f"Db: {tmp_path}/old\n")
+    task = {"nodes": [{"config": str(config), "options": options, "environment": {}}], "files": [], "version": "3.4.0"}
+    assert move(task)["changed"]
+    config.write_text(f"Db: {tmp_path}/new\n")
+    with mock.patch.object(service_calls, "bring") as bring:
+        assert [run(name, task)["codes"] for name in ("revive", "stop")] == [["overtaken"]] * 2
+        assert run("start_after_failure", task)["skipped"]
+    bring.assert_not_called()

@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.context
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import clone, restore, restore_host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import access, clone, restore, restore_host
 from tests.doubles import steps
 from tests.unit.playbooks.yaml_tasks import list_tasks
 
@@ -92,8 +92,9 @@ class Cluster:
 
 def test_the_stop_is_tried_before_and_after_the_staging() -> None:
     cluster = Cluster(restore_until="5", restore_discard="orders")
-    tried = "try:orders try:orders stage stage try:typed try:typed"
-    assert cluster.run() == f"{PLANNED} warn approve {tried} stopped stopped replace replace started started"
+    tried = "try:orders try:orders stage stage confirm try:typed confirm try:typed"
+    stopped = "confirm stopped confirm stopped"
+    assert cluster.run() == f"{PLANNED} warn approve {tried} {stopped} replace replace started started"
     for call in cluster.services:
         finishing = {name: value for name, value in TaskContext.read(call).hold_arguments.items() if value}
         assert finishing == {
@@ -111,13 +112,13 @@ def test_the_stop_is_tried_before_and_after_the_staging() -> None:
 
 def test_files_are_relayed_before_the_stop_and_data_are_deleted_only_after_it() -> None:
     done = Cluster(RestorePlan("H", delete_data_on=["es2"], is_approved=True), {"waiting": ["es2"]}).run()
-    assert "stage relay relay receive receive abandon abandon try:typed try:typed stopped stopped discard" in done
-    assert "discard replace" in done
+    assert "stage relay relay receive receive abandon abandon confirm try:typed" in done
+    assert "stopped discard discard replace" in done
 
 
 def test_a_run_that_finds_all_files_exchanged_stops_nothing() -> None:
     plan = RestorePlan("H", must_stage=False, must_replace=False, is_approved=True)
-    assert Cluster(plan).run() == f"{PLANNED} approve started started"
+    assert Cluster(plan).run() == f"{PLANNED} approve confirm started confirm started"
 
 
 def test_the_first_half_of_a_clone_only_plans() -> None:
@@ -267,3 +268,21 @@ def test_a_clone_refuses_a_password_that_is_no_string() -> None:
     task = Cluster(**given).make_task()
     with pytest.raises(ConfigError, match="password as a string"):
         clone._read_logins(task)
+
+
+@pytest.mark.parametrize(
+    ("given", "command"),
+    [
+        ({"backup_name": "B"}, "the same command again"),
+        ({"backup_name": "latest", "restore_again": "orders"}, "without `restore_again` and with `-e backup_name=B`"),
+    ],
+)
+def test_a_failed_login_advises_a_command_that_only_finishes_the_restore(given: Result, command: str) -> None:
+    with mock.patch.object(access.after_start, "finish_restore", return_value=access.after_start.Outcome()) as finish:
+        access.finish_restore(Cluster(**given).make_task())
+    assert command in str(finish.call_args.args[1])
+
+
+def test_the_restore_of_some_hosts_leaves_the_users_and_the_jobs_alone() -> None:
+    task = Cluster(others=["es3"]).make_task()
+    assert (access.finish_restore(task), access.store_login(task)) == (None, None)

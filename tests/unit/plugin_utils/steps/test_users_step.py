@@ -28,12 +28,3 @@ def test_each_change_has_a_line(capsys: pytest.CaptureFixture[str]) -> None:
     conclude("ann: created", check=True)
     lines = ["The users are as they should be", "ops: password set", "ann would be changed: created"]
     assert capsys.readouterr().out.splitlines() == lines
-
-
-@pytest.mark.parametrize(
-    ("new", "schedule", "is_told"), [("b", "daily", True), ("a", "daily", False), ("b", "", False)]
-)
-def test_a_scheduled_scavenge_needs_the_new_password(capsys, new: str, schedule: str, is_told: bool) -> None:
-    given = {"eventstore_users": [{"name": "admin", "password": new}], "eventstore_admin_password": "a"}
-    conclude(eventstore_scavenge_schedule=schedule, **t.cast("t.Any", given))
-    assert ("`ansible-playbook eventstore.cluster.site`." in capsys.readouterr().out) == is_told

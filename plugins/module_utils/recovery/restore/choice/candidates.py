@@ -53,13 +53,17 @@ class SourceLog(_OfEmptyLog):
     kept: CutFacts
 
 
-class _OfOtherVersion(t.TypedDict, total=False):
-    """``unfit_version``: that of the log's last server, if the restored nodes may not start with its data."""
+class _OfUnusualLog(t.TypedDict, total=False):
+    """``unfit_version``: that of the log's last server, if the restored nodes may not start with its data.
+
+    ``is_foreign``: as in its ``Source``.
+    """
 
     unfit_version: str
+    is_foreign: bool
 
 
-class Offer(SourceLog, _OfOtherVersion):
+class Offer(SourceLog, _OfUnusualLog):
     """What one log has of a point. Times are ticks; -1 if there is no such record.
 
     ``reaches``: it has a record at or after the point. ``time_before``, ``position_before``: of the last one before.
@@ -225,6 +229,8 @@ def survey(sources: t.Sequence[Source], point: Point | None, named: str) -> Surv
                 offer = source.log.read_intact(functools.partial(_make_offer, source, sources, point))
                 if named and not (point or offer["kept"]["last_of_clients"]) and is_empty(source.directory):
                     offer["is_empty"] = True
+                if source.is_foreign:
+                    offer["is_foreign"] = True
                 found["offers"].append(offer)
         except (FormatError, OSError) as error:
             found["unread"].append(str(error))

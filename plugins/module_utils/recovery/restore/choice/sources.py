@@ -14,7 +14,7 @@ from ....common import data_files
 from ....common.errors import ServiceError
 from ....common.times import format_stamp
 from ....database import data_directory, exchange, history_marker
-from ....database.backup_manifest import Backup
+from ....database.backup_manifest import Backup, BackupName
 from ....database.lineage import ORIGINAL_HISTORY, History
 from ....database.log.points import Point, parse_point, read_time
 from ....database.log.reader import Cache, Log
@@ -57,6 +57,7 @@ class Source:
     """A log in ``directory``. ``name``: of the backup, or that directory.
 
     ``copied_at``: when a backup was begun, in ticks; 0 for other logs, and if that date cannot be right.
+    ``is_foreign``: it is a backup of another cluster, or was imported.
     """
 
     kind: str
@@ -65,6 +66,7 @@ class Source:
     history: History
     copied_at: int = 0
     cache: Cache | None = field(default=None, compare=False)
+    is_foreign: bool = False
 
     @functools.cached_property
     def log(self) -> Log:
@@ -88,7 +90,9 @@ def list_sources(backups: store.Store, data: t.Iterable[str], named: str = "") -
         if backup.name == named or not (backup.cut_of or backups.has_failed_log(backup.name)):
             # A date in the future would claim that nothing has been written since the backup.
             copied_at = (read_time(backup.time) or 0) if backup.time <= latest_date else 0
-            sources.append(Source(BACKUP, backup.name, backup.path / DB, History.parse(backup.history), copied_at))
+            source = Source(BACKUP, backup.name, backup.path / DB, History.parse(backup.history), copied_at)
+            is_imported = BackupName.parse(backup.cut_of or backup.name).is_imported
+            sources.append(replace(source, is_foreign=is_imported or backup.cluster != backups.path.name))
     return [*sources, *list_node_sources(data)]
 
 

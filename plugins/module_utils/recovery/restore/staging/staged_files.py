@@ -180,7 +180,7 @@ class Stager:
                     LOCAL.remove_notes(staging[key.part], [key.name])
                 for directory in staging.values():
                     atomic.sync(directory)
-            found.record(exchange.Journal(self._blueprint.name))
+            found.record(exchange.Journal(self._blueprint.name, history=history))
             delta, coming = self._link_kept_files(staging)
             missing = self._list_missing(delta)
             if not only_kept:

@@ -17,6 +17,7 @@ from .coordinator import RestoreCoordinator
 
 if t.TYPE_CHECKING:
     from ....config.plan_types import NodePlan
+    from ...overtaking import Seen
     from .plan import RestorePlan
     from .run import RestoreRun
 
@@ -95,6 +96,10 @@ class FirstHalf(CloneCoordinator):
 
 class SecondHalf(CloneCoordinator):
     """Restores the copy, which is a backup of one host, or the files that one host has staged."""
+
+    def _describe_nodes(self) -> t.Mapping[str, Seen]:
+        """Return what the first half has seen, because the operator has confirmed that plan."""
+        return self._run.state.need(_FIRST_PLAN).seen
 
     def _find_backup(self) -> tuple[Found, str]:
         """Find the copy. A later run makes another one, so it recognises this run by the other cluster's backup."""

@@ -21,11 +21,12 @@ from ....database.backup_manifest import BackupName
 from ....database.restore_name import RestoreName
 from ....host.coordination import ModuleFailed, Result
 from ...backup import store
+from ...overtaking import Seen
 from ..choice import target_choice, undo
 from ..choice.sources import LogQuery
 from ..staging import blueprint, costs, scavenged_sources
 from ..stored.stored_files import CORRUPT
-from . import cut_task, node_restore, outcome, planner
+from . import clone_guard, cut_task, node_restore, outcome, planner
 from .offsite import Offsite
 from .run import CONTROLLER, RestoreRun
 
@@ -108,11 +109,15 @@ class RestoreCoordinator:
         plan = dataclasses.replace(
             plan, backup=backup.name, named=named, backup_hosts=tuple(backup.hosts), reads_sources=plan.must_stage
         )
-        run.store_plan(plan)
+        run.store_plan(dataclasses.replace(plan, seen=self._describe_nodes()))
         if plan.must_stage and backup.is_away:
             self._offsite.provide_backup(backup)
         explain(run.plan.explain_beginning())
         return bool(self._offsite.downloaded)
+
+    def _describe_nodes(self) -> t.Mapping[str, Seen]:
+        """Return what this run has seen of each node when it began."""
+        return {name: Seen.of(node) for name, node in self._run.hosts.read_nodes().items()}
 
     def _find_backup(self) -> tuple[Found, str]:
         """Return the backup, and the name by which a later run recognises this one."""
@@ -241,6 +246,8 @@ class RestoreCoordinator:
         plan = self._add_target(dataclasses.replace(run.plan, files=run.list_sources()))
         plan = dataclasses.replace(plan, preview=(*unused_sources, *plan.preview, *costs.format_costs(work)))
         planner.require_events(request, plan)
+        if problem := clone_guard.check(request, plan, run.surveys, run.hosts.read_nodes()):
+            raise planner.Refusal("", problems=[problem])
         plan = planner.choose_data_to_delete(request, plan, work)
         plan = dataclasses.replace(plan, relayed_bytes=planner.count_relayed_in_outage(plan, work))
         planner.require_confirmation(request, plan)
@@ -374,6 +381,14 @@ class RestoreCoordinator:
                 return error.facts()
         return None
 
+    def confirm(self) -> None:
+        """Fail if another run has worked on this host's nodes since the plan. Staging can take hours."""
+        for node in self._run.nodes:
+            self._confirm(self._run.order(node))
+
+    def _confirm(self, order: Order) -> None:
+        self._run.call(node_restore.confirm, order, needs_files=self._run.plan.must_replace)
+
     def _require_no_refusal(self) -> None:
         """Raise ModuleFailed if a host could not stage its files. Every step that deletes data checks this itself."""
         if refusal := self._find_refusal():
@@ -431,10 +446,8 @@ class RestoreCoordinator:
         return undo.find(self._run.reviews)
 
     def finish(self) -> bool:
-        """Record the end of the restore, and delete the derived backups and relayed files that only it has needed."""
+        """Delete the derived backups and relayed files that only the restore has needed, and then record its end."""
         run, request, changed = self._run, self._request, False
-        for node in self._recording_nodes:
-            changed |= self._finish(run.order(node))
         if request.point is not None and (cluster := self._find_derived_backups()):
             with run.state.lock_note("restore cuts"):  # hosts may share the directory
                 run.call(cut_task.remove, self._query._replace(cluster=cluster), check=run.request.is_dry_run)
@@ -442,12 +455,14 @@ class RestoreCoordinator:
                     cut_task.remove(self._controller_query._replace(cluster=cluster))
         if run.is_first_host:
             self._transfers.remove_relayed()
-            if request.restore_again and not run.plan.must_replace:
-                raise planner.Refusal(
-                    "restore_again was given, but this run has only finished the interrupted restore "
-                    f"{run.plan.history}. The cluster is healthy, and has all events written since. Run the "
-                    "playbook again only if you want to take these away."
-                )
+        for node in self._recording_nodes:
+            changed |= self._finish(run.order(node))
+        if run.is_first_host and request.restore_again and not run.plan.must_replace:
+            raise planner.Refusal(
+                "restore_again was given, but this run has only finished the interrupted restore "
+                f"{run.plan.history}. The cluster is healthy, and has all events written since. Run the "
+                "playbook again only if you want to take these away."
+            )
         return changed
 
     def _finish(self, order: Order) -> bool:

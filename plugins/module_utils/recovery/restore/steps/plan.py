@@ -7,6 +7,7 @@ import typing as t
 from dataclasses import dataclass, field
 
 from ....common.space import format_byte_size
+from ...overtaking import Seen
 from ..choice.sources import REPOSITORY
 
 if t.TYPE_CHECKING:
@@ -27,6 +28,7 @@ class RestorePlan:
     backup_hosts: t.Sequence[str] = ()  # the hosts that have ``backup``
     reads_sources: bool = True  # false if no source is needed, or if it is not downloaded
     offsite_backup: str = ""  # the backup that would have to be downloaded for a preview
+    seen: t.Mapping[str, Seen] = field(default_factory=dict)  # by node: the facts on which these decisions rest
 
     # The log that the nodes get, and its files. One of the repository is chosen early, any other from the surveys.
     source: SourceLog | None = None  # None if no log was read, as when all files are already staged

@@ -25,6 +25,7 @@ class RestoreRequest:
     until: str | None = None  # restore_until as typed; None for a whole backup
     point: Point | None = field(init=False)
     clone_of: str = ""  # empty for a restore
+    original: str = ""  # for the restore of a clone: the cluster whose passwords must not work here
     clone_copy: str = ""  # the backup with new passwords that a clone has made, and now restores
 
     # The confirmations, as typed. Each one has to be the name of the cluster.

@@ -322,8 +322,11 @@ class RestoreRun:
         )
 
     def order(self, node: NodePlan) -> Order:
-        """Return the order for a node of this host, with the backup and the history of the plan."""
-        return self.locate_node(node)._replace(backup=self.plan.backup, history=self.plan.history)
+        """Return the order for a node of this host, with the backup, the history and the facts of the plan."""
+        seen = self.plan.seen.get(self.name_node(node))
+        if seen and (owner := self.hosts.find_hold_owner()):  # this run has stopped it since
+            seen = seen._replace(holder=owner)
+        return self.locate_node(node)._replace(backup=self.plan.backup, history=self.plan.history, seen=seen)
 
     def order_stopped(self, node: NodePlan) -> Order:
         """Add what a node needs to make sure that it is stopped, before its data are touched."""

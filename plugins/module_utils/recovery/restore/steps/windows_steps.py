@@ -28,6 +28,9 @@ class WindowsFiles(t.Protocol):
     def put(self, order: Order, *, only_copies: bool) -> Outcome:
         """Do as ``node_restore.put_backup``. The backup comes from the controller if the host lacks it."""
 
+    def confirm(self, order: Order) -> None:
+        """Do as ``node_restore.require_as_planned``. Staged files need no check: ``put`` stages missing ones again."""
+
     def finish(self, order: Order) -> bool:
         """Do as ``node_restore.finish``."""
 
@@ -74,6 +77,9 @@ class WindowsCoordinator(RestoreCoordinator):
         if not self._find_refusal() and run.host == run.plan.backup_hosts[0]:
             any_node = run.cluster["hosts"][run.find_host_with_nodes(run.cluster["hosts"])]["nodes"][0]
             self._files.fetch(run.order(any_node))
+
+    def _confirm(self, order: Order) -> None:
+        self._files.confirm(order)
 
     def _replace(self, order: Order) -> Outcome:
         return self._files.put(order, only_copies=False)

@@ -85,12 +85,29 @@ def test_a_restore_may_have_ended_unless_one_node_shows_that_it_has_not(other: t
     assert not stale_restores.check_repetition(nodes, "2-n")
 
 
+STARTED = {"restore": "1-n@3", "history": "1-n@3"}
+
+
 @pytest.mark.parametrize(
-    ("resumed", "latest", "is_refused"),
-    [("1-n", "4-n", True), ("1-n", "3-n", True), ("1-n", "2-n", False), ("0-n", "4-n", False)],
+    ("node", "latest", "is_refused"),
+    [
+        (STARTED, "4-n", True),
+        (STARTED, "2-n", True),  # the operator had named an older backup
+        (STARTED, "1-n", False),
+        (DOUBTFUL, "4-n", True),
+        ({**STARTED, "hold": {"arguments": {"backup_name": "1-n"}}}, "4-n", False),
+        ({**STARTED, "hold": {"arguments": {}}}, "4-n", False),  # of an early release
+        ({**STARTED, "hold": {"arguments": {"backup_name": "4-n"}}}, "4-n", True),
+    ],
 )
-def test_latest_is_ambiguous_if_a_backup_was_made_since_a_restore_that_may_have_ended(
-    resumed: str, latest: str, is_refused: bool
+def test_latest_is_ambiguous_once_the_nodes_of_a_restore_have_started(
+    node: t.Any, latest: str, is_refused: bool
 ) -> None:
-    nodes: t.Any = {"a": DOUBTFUL}
-    assert bool(stale_restores.check_latest(nodes, resumed, latest)) == is_refused
+    assert bool(stale_restores.check_latest({"a": node}, "1-n", latest)) == is_refused
+
+
+@pytest.mark.parametrize(("node", "keeps_events"), [(STARTED, True), ({"restore": "1-n@3"}, False)])
+def test_both_meanings_of_latest_are_named_with_what_they_discard(node: t.Any, keeps_events: bool) -> None:
+    older, latest = t.cast("t.Any", stale_restores.check_latest({"a": node}, "1-n", "4-n")).remedies
+    assert ("backup_name=1-n" in str(older), "backup_name=4-n" in str(latest)) == (True, True)
+    assert (bool(older.discards), bool(latest.discards)) == (not keeps_events, True)

@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# The last tasks of a restore or a clone. Until its end is recorded, the same command finishes it, and afterwards that command is refused.
+- name: Record the end of the restore
+  eventstore.cluster.es_step: {run: restore.finish}
+
+- name: Say what was restored
+  eventstore.cluster.es_step: {run: restore.summarize}
+  run_once: true
