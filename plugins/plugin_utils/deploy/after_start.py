@@ -14,7 +14,7 @@ from ...module_utils.cluster.admin.nodes import find_living_nodes
 from ...module_utils.cluster.admin.regain import LOADING_S
 from ...module_utils.cluster.admin.users import AGREE_S, OLD_LOGINS, OWN_USER
 from ...module_utils.cluster.gossip.default_password import CURRENT, PASSWORD
-from ...module_utils.common.errors import EventStoreError, GossipError, HostError, Playbook, Remedy, end_sentence
+from ...module_utils.common.errors import Again, EventStoreError, GossipError, HostError, Remedy, end_sentence
 from ...module_utils.common.http import tls
 from ...module_utils.common.wait import wait_until
 from ...module_utils.config.plan_types import list_voting_nodes
@@ -105,8 +105,11 @@ def expects_first_quorum(action: Action) -> bool:
     return len(running) >= action.plan["quorum_size"]
 
 
-def finish_restore(action: Action) -> Outcome:
-    """Make sure that the run can log in to a restored database, and apply the inventory's users."""
+def finish_restore(action: Action, again: Again) -> Outcome:
+    """Make sure that the run can log in to a restored database, and apply the inventory's users.
+
+    ``again``: the command that finishes the restore after a failure. No other playbook may be able to log in.
+    """
     if not admin_login.has_own_users(action.plan):
         return Outcome()
     try:
@@ -114,11 +117,11 @@ def finish_restore(action: Action) -> Outcome:
         changes = access.restore(action, action.login)
         _require_kept_login(action)
     except (EventStoreError, AnsibleError) as error:
-        remedy = Remedy("When that is fixed", Playbook("users"), Playbook("definitions"))
+        remedy = Remedy("When that is fixed, finish the restore, which keeps all events", again)
         reason = error.text if isinstance(error, TaskFailure) else str(error)
         raise TaskFailure(
-            "The data are back, and the cluster is running, so do not restore again. But it may still have the users, "
-            f"passwords and default ACL of the backup: {end_sentence(reason)} {_FORMER_LOGIN} {remedy}",
+            "The data are back, and the cluster is running. But the restore is unfinished, and may have left the "
+            f"users, passwords and default ACL of the backup: {end_sentence(reason)} {_FORMER_LOGIN} {remedy}",
             remedies=[remedy],
         ) from None
     lines += [f"Applied from the inventory: {'; '.join(changes)}"] if changes else []

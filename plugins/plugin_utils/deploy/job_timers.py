@@ -13,16 +13,15 @@ from pathlib import Path
 from ansible.errors import AnsibleError
 
 from ...module_utils.common.errors import HostError
-from ...module_utils.common.paths import join
 from ...module_utils.common.secret import redact_secrets
 from ...module_utils.deploy.software.archive import compute_checksum
 from ...module_utils.host.coordination import ModuleFailed
 from ...module_utils.recovery.backup import commands
-from ...module_utils.recovery.jobs import settings, setup, units
+from ...module_utils.recovery.jobs import settings, setup, stored_login, units
 from ...module_utils.recovery.jobs.setup import Outcome, Request
 from ...module_utils.recovery.repository import host_setup
 from ...module_utils.recovery.repository import settings as repository
-from ..common import host_calls
+from ..common import admin_login, host_calls
 from ..common.inventory_variables import Reader
 from ..common.zipapp import manager
 from .host_variables import read_cluster
@@ -115,7 +114,7 @@ def _list_obstacles(action: Action) -> list[ProblemFacts]:
 
 def _locate(action: Action) -> Request:
     machine = action.plan["hosts"][action.host]
-    config = join(machine["config_dir"], "jobs.json")
+    config = stored_login.locate(machine)
     return Request(settings.build_unit_prefix(machine), settings.locate_program(machine), config, {}, {})
 
 
@@ -137,17 +136,17 @@ def _read_variables(action: Action, *, needs_all: bool) -> tuple[Variables, bool
     schedules = reader.read_all(settings.SCHEDULES.values())
     restrict = settings.leave_out_repository if only_reads(action, action.host, reader) else dict
     try:
-        return restrict(_add_kept_login(action, reader.read_all(settings.VARIABLES))), True
+        return restrict(_add_login(action, reader.read_all(settings.VARIABLES))), True
     except AnsibleError:
         if needs_all and settings.read_schedules(schedules):
             raise
     return restrict({**schedules, settings.SOURCES["path"]: reader.read_if_defined(settings.SOURCES["path"])}), False
 
 
-def _add_kept_login(action: Action, variables: Variables) -> Variables:
-    """Give the scavenge job the run's login, if the inventory has no password for it."""
-    is_needed = settings.SCHEDULES[units.SCAVENGE] in variables and not variables.get(settings.SOURCES["password"])
-    if not (is_needed and (login := action.login).password):
+def _add_login(action: Action, variables: Variables) -> Variables:
+    """Give the scavenge job the same login as ``job_logins.update`` does."""
+    is_needed = settings.SCHEDULES[units.SCAVENGE] in variables
+    if not (is_needed and (login := admin_login.find_lasting(action)).password):
         return variables
     return {**variables, settings.SOURCES["user"]: login.user, settings.SOURCES["password"]: login.password}
 

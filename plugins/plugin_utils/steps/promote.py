@@ -22,6 +22,7 @@ from ...module_utils.deploy.plan.lost import list_lost
 from ...module_utils.host.coordination import Note, Notes
 from ...module_utils.recovery.failover import catch_up, decision, logs, machines, messages, nodes, refusals, steps
 from ...module_utils.recovery.failover.sites import Sites, divide
+from ...module_utils.recovery.overtaking import Seen
 from ...module_utils.service.providers import keep_installed
 from ...module_utils.service.starting import holds
 from ..common import job
@@ -188,6 +189,7 @@ def hold(task: Task) -> StepResult | None:
     """Stop a node together with others. Its hold names the options with which a later run goes on."""
     if task.host in notes.need(DECISION).new:
         return None
+    require_as_seen(task)
     given = read_given(task.variables, task._templar)
     arguments = {
         "lost": ",".join(list_lost(task.plan)),
@@ -197,6 +199,13 @@ def hold(task: Task) -> StepResult | None:
         "archive_closed": given.read("archive_closed") or "",
     }
     return service_calls.bring(task, service_calls.Intent("stopped", hold=holds.PROMOTE, hold_arguments=arguments))
+
+
+def require_as_seen(task: Task) -> None:
+    """Before a stop, refuse if another run has worked on the node since this one has read its log."""
+    history = notes.need(OBSERVED.of(task.host)).log["history"]
+    seen = Seen.of(get_host_state(task.variables)["nodes"][0])._replace(history=history)
+    task.call(logs.require_as_seen, node_logs.locate(task), seen)
 
 
 def list_preparations(task: Task) -> StepResult:
@@ -265,6 +274,7 @@ def require_space(task: Task) -> None:
 
 def stop(task: Task) -> StepResult:
     """Stop and hold a node that changes its role under a leader. es_service checks the quorum, whatever was typed."""
+    require_as_seen(task)
     _leave_out_lost(task)
     return service_calls.bring(task, service_calls.Intent("stopped", hold=holds.PROMOTE, override=""))
 
