@@ -198,6 +198,8 @@ def test_a_move_that_another_run_has_done_leaves_the_services_alone(tmp_path: Pa
     assert move(task)["changed"]
     config.write_text(f"Db: {tmp_path}/new\n")
     with mock.patch.object(service_calls, "bring") as bring:
-        assert [run(name, task)["codes"] for name in ("revive", "stop")] == [["overtaken"]] * 2
+        for name in ("revive", "stop"):
+            with pytest.raises(AnsibleActionFail, match="another run has moved the data"):
+                run(name, task)
         assert run("start_after_failure", task)["skipped"]
     bring.assert_not_called()
