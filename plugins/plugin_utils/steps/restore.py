@@ -90,6 +90,9 @@ def _list_tasks(task: Task, phase: t.Iterable[schedule.Step]) -> StepResult:
 def do(task: Task, *, step: str) -> StepResult | None:
     """Do this host's part of a step of the schedule."""
     run = restore_host.open_run(task)
+    if step in ("retry_stop", "stop"):  # in the same task, because a run can stand still between two
+        run.require_approved_plan()
+        restore_host.coordinate(task, run, "confirm")
     if step in _OWN_STEPS:
         return _OWN_STEPS[step](task, run)
     return {"changed": restore_host.coordinate(task, run, step)}
@@ -128,17 +131,6 @@ def _relay(task: Task, run: RestoreRun) -> None:
         restore_host.coordinate(task, run, "relay")
 
 
-def _retry_stop(task: Task, run: RestoreRun) -> StepResult:
-    restore_host.coordinate(task, run, "confirm")
-    return restore_services.retry_stop(task, run)
-
-
-def _stop(task: Task, run: RestoreRun) -> StepResult:
-    run.require_approved_plan()
-    restore_host.coordinate(task, run, "confirm")  # in the same task, because a run can stand still between two
-    return restore_services.stop(task, run)
-
-
 _OWN_STEPS: dict[str, t.Callable[[Task, RestoreRun], StepResult | None]] = {
     "describe_outside": _describe_outside,
     "warn": _warn,
@@ -146,8 +138,8 @@ _OWN_STEPS: dict[str, t.Callable[[Task, RestoreRun], StepResult | None]] = {
     "conclude": _conclude,
     "relay": _relay,
     "relay_outside": _relay_outside,
-    "retry_stop": _retry_stop,
-    "stop": _stop,
+    "retry_stop": restore_services.retry_stop,
+    "stop": restore_services.stop,
 }
 
 
