@@ -48,6 +48,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     settings,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_task
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.context import TaskContext
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import job_lock
 from ansible_collections.eventstore.cluster.plugins.modules import es_backup
@@ -530,7 +531,7 @@ class _Restore(_Action, es_step.ActionModule):  # type: ignore[misc]  # as above
 
     def run_step(self, name: str, arguments: Values, *, check: bool = False) -> Values:  # type: ignore[override]
         assert name == "es_service"
-        typed = {name: text for name, text in arguments["cluster"]["hold_arguments"].items() if text}
+        typed = dict(TaskContext.read(arguments).hold_arguments)
         self._run.control(self._run.nodes[self.host], arguments["state"], is_check=check, arguments=typed)
         return {}
 
