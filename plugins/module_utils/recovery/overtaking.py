@@ -9,7 +9,9 @@ from __future__ import annotations
 
 import contextlib
 import typing as t
+from pathlib import Path
 
+from ..common.data_files import WRITER
 from ..common.errors import SEE_STATUS, EventStoreError, ServiceError
 from ..database import data_directory, history_marker, identity
 from ..service.starting import holds
@@ -38,7 +40,8 @@ def read(config: str, db: str) -> Seen:
     history, hold = "", holds.read_hold(config)
     with contextlib.suppress(EventStoreError):
         found, mark = data_directory.find(db, salvage=True), history_marker.read_mark(db)
-        history = mark.history if found and found.log_end and mark else ""
+        has_log = found and found.log_end and Path(db, WRITER).exists()
+        history = mark.history if has_log and mark else ""
     return Seen(history, holds.read_restore(config), hold.owner if hold else "")
 
 

@@ -5,6 +5,8 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible.utils.display import Display
+
 from ...module_utils.common.errors import Playbook, Remedy, end_sentence
 from ...module_utils.host.coordination import ModuleFailed
 from ...module_utils.recovery.jobs import settings, stored_login, units
@@ -25,7 +27,9 @@ def update(action: Action, host: str) -> bool:
     if machine["platform"] != "linux" or not (machine["nodes"] and login.password):
         return False
     config, check = stored_login.locate(machine), action.is_dry_run
-    return host_calls.call_on(action, host, stored_login.replace, config, login.user, login.password, check=check)
+    return host_calls.call_on(
+        action, host, stored_login.replace, config, login.user, login.password, replaces_user=login.is_kept, check=check
+    )
 
 
 def update_after_users(action: Action, changes: t.Iterable[str]) -> list[str]:
@@ -44,8 +48,11 @@ def update_after_users(action: Action, changes: t.Iterable[str]) -> list[str]:
                 lines.append(f"The scheduled scavenge on {host} {verb} the new login")
         except ModuleFailed as failure:  # noqa: PERF203 -- each turn logs in
             failures.append(f"{host}: {end_sentence(str(failure))}")
-    if failures and f"{action.login.user}: password" in changes and not action.is_dry_run:
+    is_new = f"{action.login.user}: password" in changes or admin_login.find_lasting(action) != action.login
+    if failures and is_new and not action.is_dry_run:
         remedy = Remedy("When these hosts can be reached", Playbook("site"))
         text = f"The users are set, but the scheduled scavenge still has the old password of {action.login.user}."
         raise TaskFailure("\n".join([text, *failures, str(remedy)]), remedies=[remedy])
+    for failure in failures:
+        Display().warning(f"The login of the scheduled scavenge was not checked on {failure}")
     return lines

@@ -20,13 +20,16 @@ def locate(machine: MachinePlan) -> str:
     return join(machine["config_dir"], "jobs.json")
 
 
-def replace(config: str, user: str, password: str, *, check: bool) -> bool:
-    """Write a login into the file ``config`` if a job there has one, and tell whether that was another."""
+def replace(config: str, user: str, password: str, *, replaces_user: bool, check: bool) -> bool:
+    """Write a login into the file ``config`` if a job there has one, and tell whether that was another.
+
+    Without ``replaces_user``, a job of another user stays as it is: an operator can run a playbook as themselves.
+    """
     try:
         stored = parse_json(atomic.read_text(config) or "")
     except FormatError:  # the host has no jobs, or none that can run, which playbook status reports
         return False
-    if not (isinstance(stored, dict) and stored.get("password")):
+    if not (isinstance(stored, dict) and stored.get("password") and (replaces_user or stored.get("user") == user)):
         return False
     wanted = {**stored, "user": user, "password": password}
     if wanted != stored and not check:

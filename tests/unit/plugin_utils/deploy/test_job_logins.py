@@ -40,6 +40,11 @@ def test_only_the_login_changes_and_only_once(jobs: Path) -> None:
     assert jobs.stat().st_mode & 0o777 == 0o600
 
 
+def test_a_personal_login_reaches_no_job(jobs: Path) -> None:
+    personal = {"eventstore_admin_user": "ann", "eventstore_admin_password": "hers"}
+    assert not job_logins.update(open_task(jobs, personal), "es1")
+
+
 def test_a_host_without_a_scavenge_gets_no_password(jobs: Path) -> None:
     jobs.write_text(json.dumps({**STORED, "password": None}))
     assert not job_logins.update(open_task(jobs, ROTATION), "es1")
@@ -57,6 +62,8 @@ def test_a_repeated_run_brings_the_password_that_a_killed_one_has_set(jobs: Path
 def test_the_hosts_are_needed_only_for_a_new_password_of_a_scheduled_scavenge(jobs: Path) -> None:
     with mock.patch.object(job_logins.host_calls, "call_on", side_effect=ModuleFailed({"msg": "no route"})):
         assert not job_logins.update_after_users(open_task(jobs, ROTATION), ["admin: password"])
-        assert not job_logins.update_after_users(open_task(jobs, SCHEDULED), ["ops: password"])
+        assert not job_logins.update_after_users(open_task(jobs, {**SCHEDULED, "eventstore_users": []}), [])
+        with pytest.raises(TaskFailure, match="still has the old password"):  # a repeated run
+            job_logins.update_after_users(open_task(jobs, SCHEDULED), [])
         with pytest.raises(TaskFailure, match=r"(?s)still has the old password.*es1: no route.*cluster\.site"):
             job_logins.update_after_users(open_task(jobs, SCHEDULED), ["admin: password"])

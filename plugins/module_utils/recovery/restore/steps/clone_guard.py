@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ....common.errors import Playbook, Problem, Remedy
+from ....common.errors import Again, Playbook, Problem, Remedy
 from ....database.backup_manifest import BackupName
 from ....database.lineage import History, Origin
 from ...repository.log_name import LogName
@@ -31,7 +31,7 @@ _LIST = Remedy("To list what can be restored", Playbook("backups"))
 
 def check(request: RestoreRequest, plan: RestorePlan, surveys: Surveys, nodes: Nodes) -> Problem | None:
     """Return a problem unless the log of the plan is known to lack the passwords of the original."""
-    if not request.original:
+    if not request.original or (plan.is_resumed and _was_checked(request, plan, nodes)):
         return None
     if not plan.must_stage:
         return _check_staged(request, plan, nodes)
@@ -48,6 +48,13 @@ def check(request: RestoreRequest, plan: RestorePlan, surveys: Surveys, nodes: N
             found = f"{backup.name} was not made by a node of {request.cluster}"
             return _report(request, found, {"restore_until": str(backup.position)})
     return None
+
+
+def _was_checked(request: RestoreRequest, plan: RestorePlan, nodes: Nodes) -> bool:
+    """Tell whether the holds show that this very restore has passed. It may since have deleted the evidence."""
+    wanted = {VARIABLE: request.original, "backup_name": plan.named, "restore_until": request.until or ""}
+    held = [node["hold"]["arguments"] for node in nodes.values() if node.get("hold")]
+    return any({name: arguments.get(name, "") for name in wanted} == wanted for arguments in held)
 
 
 def _check_cut(request: RestoreRequest, plan: RestorePlan, logs: t.Sequence[Candidate], nodes: Nodes) -> Problem | None:
@@ -104,10 +111,13 @@ def _check_staged(request: RestoreRequest, plan: RestorePlan, nodes: Nodes) -> P
 def _report(request: RestoreRequest, found: str, source: t.Mapping[str, str]) -> Problem:
     """``source``: the options with which playbook clone gets the same events."""
     clone = Playbook("clone", {**source, "stop_cluster": request.cluster})
-    purpose = f"To get that state with the passwords of {request.cluster}, add the file with clone_password to this"
+    purpose = f"To get the events that {request.original} had then, add the file with clone_password to this"
+    remedies = [Remedy(purpose, clone, discards=f"all events of {request.cluster}"), _LIST]
+    if request.backup and request.point:
+        remedies.insert(0, Remedy("If the point is after the cloning, search all logs", Again(without="backup_name")))
     return Problem(
         CLONE_PASSWORDS,
         f"{request.cluster} is a clone, and could accept the passwords of {request.original} again: {found}",
         request.nothing_was_done.rstrip("."),
-        remedies=[Remedy(purpose, clone, discards=f"all events of {request.cluster}"), _LIST],
+        remedies=remedies,
     )

@@ -147,3 +147,11 @@ def test_one_node_and_the_repository_need_no_survey(name: str, cluster: str, is_
 def test_staged_files_are_started_only_if_their_run_has_made_this_check(node: t.Any, is_refused: bool) -> None:
     plan = RestorePlan("log~5@5@20261218T120004Z", is_resumed=True, must_stage=False)
     assert bool(clone_guard.check(RestoreRequest("orders", original="live"), plan, {}, {"a": node})) == is_refused
+
+
+@pytest.mark.parametrize(("held_for", "is_refused"), [(IMPORT, False), (BACKUP, True)])
+def test_a_restore_that_has_passed_can_be_finished_without_the_old_data(held_for: str, is_refused: bool) -> None:
+    files = {"any": Blueprint(IMPORT, "orders", "26.1.0", "one", {"writer.chk": 900}).pack()}
+    plan = RestorePlan(f"{IMPORT}@900@20261219T000000Z", is_resumed=True, named=IMPORT, files=files)
+    nodes = {"a": {"hold": {"arguments": {"eventstore_clone_of": "live", "backup_name": held_for}}}}
+    assert bool(clone_guard.check(RestoreRequest("orders", original="live"), plan, {}, nodes)) == is_refused
