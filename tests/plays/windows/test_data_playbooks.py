@@ -174,7 +174,11 @@ def test_old_logs_are_removed(site: Site) -> None:
 def test_a_cluster_without_data_stays_down_until_its_backup_is_restored(site: Site) -> None:
     event = write(site)
     site.works("backup")
-    site.works("remove", *TYPED, "-e", "database_remove_data=cluster1")
+    site.works("stop", *TYPED)
+    for machine in three(site):
+        shutil.rmtree(machine.machine.path(DATA))
+        for note in machine.machine.path(CERTS).parent.glob("database.yaml.*"):  # as on a reinstalled host
+            note.unlink()
     assert "The nodes stay DOWN" in site.works("site")
     assert (site.play("start")[0], pids(site)) == (2, [None] * 3)
     name = max(path.name for machine in three(site) for path in machine.machine.path(BACKUPS).glob("2*"))
