@@ -17,7 +17,7 @@ NEW_HOSTS = ("node2", "node3")
 @pytest.fixture(scope="module")
 def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[Site]:
     """A single node on node1."""
-    made = Site(tmp_path_factory.mktemp("traits"), "127.0.171", **KINDS["modern"])
+    made = Site(tmp_path_factory.mktemp("traits"), "127.0.179", **KINDS["modern"])
     try:
         for host in NEW_HOSTS:
             made.set_host(host, eventstore_leaving=True)

@@ -150,14 +150,15 @@ class Guard:
     def _require_covered(self, place: str, doubt: str) -> None:
         """Let a log pass that cannot be read if nothing shows that the filter was used, or all of it is accepted."""
         text = f"the event numbers cannot be checked {place}"
-        if (doubt or self._files.has_stream_filter()) and self._accepted < (end := self._files.read_log_end()):
-            reason = doubt or "this node has had the stream existence filter"
+        was_used = self._params.get("filter_was_used") or self._files.has_stream_filter()
+        if (doubt or was_used) and self._accepted < (end := self._files.read_log_end()):
+            reason = doubt or "a node of the cluster has had the stream existence filter"
             margin = end + CHUNK_BYTES  # the log grows until the next run
             raise ServiceError(
                 f"not scavenged, because that can erase misnumbered events: {text}, and {reason}",
                 where=self._params["name"],
                 hint=f"Such a log needs {ACCEPT} until every node runs without the stream existence filter, and you "
-                f"have deleted {STREAM_FILTER_DIRECTORY} in its index directory",
+                f"have deleted {STREAM_FILTER_DIRECTORY} in each index directory",
                 codes=[CODE],
                 remedies=[Remedy("To scavenge anyway", Again({ACCEPT: str(margin)}), discards="any such events")],
             )

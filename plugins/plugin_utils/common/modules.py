@@ -113,6 +113,7 @@ class ScavengeOptions(_OnNode, total=False):
     sync_only: bool
     discard_undeleted: bool
     accept_misnumbered: int | None
+    filter_was_used: bool
     verify: bool
     verify_rate: int
 

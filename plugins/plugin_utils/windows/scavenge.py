@@ -10,6 +10,7 @@ from pathlib import Path
 
 from ...module_utils.common.data_files import WRITER
 from ...module_utils.common.errors import FormatError, ServiceError
+from ...module_utils.config.plan_types import NodePlan
 from ...module_utils.database.data_directory import LAST_SCAVENGE, STREAM_FILTER_DIRECTORY
 from ...module_utils.recovery import scavenge
 from ...module_utils.recovery import server_scavenge as admin
@@ -24,6 +25,13 @@ def scavenge_node(host: WindowsHost, params: t.Mapping[str, t.Any]) -> dict[str,
     """Do the work of es_scavenge."""
     with open_mirror(host) as mirror:
         return scavenge.run(params, check=host.check_mode, machine=WindowsMachine(mirror, params))
+
+
+def has_stream_filter(host: WindowsHost, node: NodePlan) -> bool:
+    """Tell whether a node has run with the stream existence filter."""
+    with open_mirror(host) as mirror:
+        db, index = mount_data(mirror, {"data": node["options"]["Db"], "index": node["options"].get("Index")})
+        return WindowsFiles(mirror, db, index, "").has_stream_filter()
 
 
 class WindowsMachine(scavenge.Machine):

@@ -13,6 +13,7 @@ import hashlib
 import typing as t
 from pathlib import Path
 
+from ...common.dry_runs import read_only
 from ...common.errors import FormatError
 from ...common.untrusted_input import parse_json
 from .. import history_marker
@@ -112,3 +113,9 @@ def _digest_files(db: Path, position: int) -> str:
     log, mark = Log(db, until=position), history_marker.read_mark(str(db))
     files = [f"{chunk.name} {chunk.path.stat().st_ino}" for chunk in log.chunks]
     return hashlib.sha256("\n".join([mark.token if mark else "", str(log.end), *files]).encode()).hexdigest()
+
+
+@read_only
+def has_filter(indexes: t.Sequence[str]) -> bool:
+    """Tell whether one of these index directories has the file of the stream existence filter."""
+    return any(Path(index, STREAM_FILTER).exists() for index in indexes)

@@ -189,6 +189,13 @@ def test_an_unreadable_log_needs_consent_if_the_filter_was_used(cluster: Cluster
         cluster.scavenge(accept_misnumbered=cluster.log.position)
 
 
+def test_the_filter_of_another_node_counts_for_a_log_that_cannot_be_read(cluster: Cluster) -> None:
+    cluster.scavenge(filter_was_used=True)
+    cluster.files.can_read_log = False
+    with pytest.raises(ServiceError, match="cannot be checked"):
+        cluster.scavenge(filter_was_used=True)
+
+
 def test_a_check_that_fails_refuses(cluster: Cluster) -> None:
     failed = event_numbers.Numbering(failure="no space")
     with mock.patch.object(event_numbers, "check", return_value=failed), pytest.raises(ServiceError, match="no space"):

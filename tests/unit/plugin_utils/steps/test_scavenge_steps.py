@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import typing as t
+from pathlib import Path
 
 import pytest
 
@@ -41,6 +42,21 @@ def list_given(play: Play, option: str) -> list[object]:
 def test_a_schedule_on_any_host_means_a_backup_first(play: Play, schedule, given, stops, backs_up) -> None:
     play.hosts, play.hostvars["es2"]["eventstore_backup_schedule"] = ["es1"], schedule
     assert scavenge.decide(play.make_task(**given)) == {"stops": stops, "backs_up": backs_up}
+
+
+@pytest.mark.parametrize("has_filter", [False, True])
+def test_the_filter_of_one_host_counts_for_all(play: Play, tmp_path: Path, has_filter: bool) -> None:
+    tasks = [play.make_task(host) for host in HOSTS]
+    if has_filter:
+        (tmp_path / "es3" / "stream-existence").mkdir(parents=True)
+        (tmp_path / "es3" / "stream-existence" / "streamExistenceFilter.dat").touch()
+    for task in tasks:
+        task.plan["version"] = "26.0.4"
+        task.host_plan["nodes"][0]["options"]["Index"] = str(tmp_path / task.host)
+        vars(task)["call"] = lambda function, *arguments: function(*arguments)
+        scavenge.look_for_filter(task)
+    run_all(play, DONE, DONE, DONE)
+    assert list_given(play, "filter_was_used") == [has_filter] * 3
 
 
 def test_the_leader_comes_last_and_the_later_nodes_follow_the_first_point(play: Play) -> None:
