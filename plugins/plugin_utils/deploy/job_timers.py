@@ -21,7 +21,7 @@ from ...module_utils.recovery.jobs import settings, setup, stored_login, units
 from ...module_utils.recovery.jobs.setup import Outcome, Request
 from ...module_utils.recovery.repository import host_setup
 from ...module_utils.recovery.repository import settings as repository
-from ..common import admin_login, host_calls
+from ..common import host_calls
 from ..common.inventory_variables import Reader
 from ..common.zipapp import manager
 from .host_variables import read_cluster
@@ -144,9 +144,9 @@ def _read_variables(action: Action, *, needs_all: bool) -> tuple[Variables, bool
 
 
 def _add_login(action: Action, variables: Variables) -> Variables:
-    """Give the scavenge job the same login as ``job_logins.update`` does."""
+    """Give the scavenge job the login of this run. A deployment changes no password that eventstore_users lists."""
     is_needed = settings.SCHEDULES[units.SCAVENGE] in variables
-    if not (is_needed and (login := admin_login.find_lasting(action)).password):
+    if not (is_needed and (login := action.login).password):
         return variables
     return {**variables, settings.SOURCES["user"]: login.user, settings.SOURCES["password"]: login.password}
 
