@@ -85,6 +85,7 @@
               - live_kept.removed | map('lower') | list == [(live_home ~ '1') | lower]
               - live_service is not changed
               - live_service.status == 'not installed'
+          when: not ansible_check_mode # which leaves out the changes that the second calls expect
 
       always:
         - name: Undo the changes

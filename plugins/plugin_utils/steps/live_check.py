@@ -24,4 +24,5 @@ def require_consent(task: Task, *, url: str, file: str, home: str) -> None:
 def show(task: Task) -> None:
     """Name the hosts that have not failed."""
     hosts = ", ".join(task.variables["ansible_play_hosts"])
-    report.tell(task, lines=[f"{hosts}: all tests passed, and all changes were undone"])
+    done = "a dry run tests nothing" if task.is_dry_run else "all tests passed, and all changes were undone"
+    report.tell(task, lines=[f"{hosts}: {done}"])

@@ -6,19 +6,44 @@ from __future__ import annotations
 import contextlib
 import subprocess
 import typing as t
+from pathlib import Path
 
 import pytest
 import yaml
 
 from tests.integration.windows.machines import ROOT, Ansible, Windows
+from tests.plays.rehearsal import Rehearsals, State
 
-pytestmark = pytest.mark.slow
 NET = "127.0.66"
 WAYS = {"winrm": "de", "psrp": "it", "ssh": "en"}
 URL = "http://127.0.0.1:39999/es-live-check/"
 OTHERS = {"http://+:80/Temporary_Listen_Addresses/": "D:(A;;GX;;;WD)"}
 # Where the second reservation fails, and where the file cannot be written.
 BROKEN = {"refuses": {"refuse_add": "WD"}, "no_directory": {}}
+
+
+class Host(Rehearsals):
+    """The playbook undoes its changes, so the state includes the commands that have made any."""
+
+    def __init__(self, machine: Windows, folder: Path) -> None:
+        self.machine, self.ansible = machine, Ansible(folder)
+        (folder / "hosts.yml").write_text(yaml.safe_dump({"eventstore": {"hosts": {"win1": machine.variables}}}))
+
+    def play(self, playbook: str, *arguments: str) -> str:
+        path = str(ROOT / f"playbooks/{playbook}.yml")
+        done = self.ansible.command("ansible-playbook", path, "-i", "hosts.yml", *arguments)
+        assert done.returncode == 0, done.stdout + done.stderr
+        return done.stdout
+
+    def read_state(self) -> State:
+        return {"commands": self.machine.changes(), "files": self.machine.files("C:\\"), "urls": self.machine.urlacl}
+
+
+def test_the_check_passes_and_its_dry_run_sends_no_change(tmp_path: Path) -> None:
+    with Windows(tmp_path / "win1", "psrp-basic", f"{NET}.21") as machine:
+        machine.machine.make_directory("c:\\Windows\\Temp")
+        Host(machine, tmp_path / "ansible").rehearse("windows_live_check", "-e", "windows_live_check=yes")
+        assert (machine.urlacl, machine.files("C:\\")) == ({}, [])
 
 
 class Play(t.NamedTuple):
@@ -54,6 +79,7 @@ def play(tmp_path_factory: pytest.TempPathFactory):
         yield Play(machines, refused, sent, ansible.command(*command, "-e", "windows_live_check=yes"))
 
 
+@pytest.mark.slow  # test_the_check_passes_and_its_dry_run_sends_no_change has one host
 def test_without_the_word_nothing_is_sent(play: Play) -> None:
     assert play.refused.returncode == 2
     assert play.refused.stdout.count(f"This check reserves {URL}") == 1
@@ -61,6 +87,7 @@ def test_without_the_word_nothing_is_sent(play: Play) -> None:
     assert play.sent_then == [[]] * len(play.machines)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("way", WAYS)
 def test_a_machine_that_does_as_documented_passes(play: Play, way: str) -> None:
     machine = play.machines[way]
@@ -73,12 +100,14 @@ def test_a_machine_that_does_as_documented_passes(play: Play, way: str) -> None:
     assert [each[0] for each in machine.changes() if each[0] not in ("netsh.exe", "put_file")] == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", BROKEN)
 def test_a_machine_that_does_not_fails(play: Play, name: str) -> None:
     recap = next(line for line in play.done.stdout.splitlines() if line.startswith(f"{name} ") and "failed=" in line)
     assert "failed=1" in recap
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", [*WAYS, *BROKEN])
 def test_all_of_it_is_taken_back(play: Play, name: str) -> None:
     machine = play.machines[name]
