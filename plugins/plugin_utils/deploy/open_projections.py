@@ -22,6 +22,9 @@ from ..common.action import Action, TaskFailure
 from ..common.inventory_variables import Reader
 
 if t.TYPE_CHECKING:
+    import ssl
+
+    from ...module_utils.cluster.admin.nodes import Target
     from ...module_utils.config.plan_types import Plan
     from ...module_utils.config.state_types import DeployedServer, HostStates
 
@@ -32,8 +35,12 @@ def require_closed(action: Action, running: Plan) -> None:
     """Refuse a plan that opens a closed cluster. ``running``: the plan with the version and TLS that run now."""
     plan, looks = action.plan, action.preflight_results
     deployed = _list_deployed(looks)
-    # The streams that projections have written on 5.x stay, even if the new version runs none.
-    if not _would_open(plan, [node["options"] or {} for node in deployed]) or _is_accepted(Reader.of(action)):
+    if not _can_be_open(plan) or _is_accepted(Reader.of(action)):
+        return
+    # The streams that projections have written on 5.x stay, even if they are turned off since.
+    is_from_other_version = any(node["version"] and not _has_open_version(node) for node in deployed)
+    has_projections = _has_projections(plan, [node["options"] or {} for node in deployed])
+    if not (has_projections or (is_from_other_version and _has_links(action, running))):
         return
     if any(_is_open(node) or (node["options"] or {}).get("Insecure") for node in deployed):
         return
@@ -46,16 +53,20 @@ def require_closed(action: Action, running: Plan) -> None:
 def require_closed_copy(action: Action, old: Plan, new: Plan, options: t.Iterable[t.Mapping[str, object]]) -> None:
     """Refuse a migration that opens a closed database. ``options``: those of each node of both clusters."""
     inventory = Reader.of_host(next(iter(new["hosts"])), action.variables["hostvars"])
-    if _would_open(new, options) and not (_is_accepted(inventory) or _serves_strangers(action, old)):
+    if not _can_be_open(new) or _is_accepted(inventory):
+        return
+    if (_has_projections(new, options) or _has_links(action, old)) and not _serves_strangers(action, old):
         _refuse(new)
 
 
 def check(action: Action, looks: HostStates) -> list[Problem]:
     """Return the problem of deployed nodes whose projections get around the ACL, unless the inventory accepts it."""
-    versions = [str(node["version"]) for node in _list_deployed(looks) if _is_open(node)]
-    if not versions or _is_accepted(Reader.of(action)):
+    nodes = list(filter(_has_open_version, _list_deployed(looks)))
+    if not nodes or _is_accepted(Reader.of(action)):
         return []
-    return [access.report_open_projections(versions[0], is_planned=False)]
+    if not (any(map(_is_open, nodes)) or _has_links(action, action.plan)):
+        return []
+    return [access.report_open_projections(str(nodes[0]["version"]), is_planned=False)]
 
 
 def _refuse(plan: Plan) -> t.NoReturn:
@@ -71,18 +82,24 @@ def _is_on(mode: object) -> bool:
     return str(mode).lower() != "none"
 
 
-def _is_open(node: DeployedServer) -> bool:
+def _has_open_version(node: DeployedServer) -> bool:
     options, version = node["options"] or {}, node["version"]
     if not version or options.get("Insecure"):  # the inventory of an insecure cluster says that it has no ACL
         return False
-    return access.has_open_projections(version) and _is_on(options.get(_OPTION))
+    return access.has_open_projections(version)
 
 
-def _would_open(plan: Plan, present: t.Iterable[t.Mapping[str, object]]) -> bool:
-    """Tell whether the planned version would show the streams of projections. ``present``: the nodes' options now."""
+def _is_open(node: DeployedServer) -> bool:
+    return _has_open_version(node) and _is_on((node["options"] or {}).get(_OPTION))
+
+
+def _can_be_open(plan: Plan) -> bool:
+    return bool(plan["tls"]) and access.has_open_projections(plan["version"])
+
+
+def _has_projections(plan: Plan, present: t.Iterable[t.Mapping[str, object]]) -> bool:
+    """Tell whether projections are planned, or are on. ``present``: the nodes' options now."""
     version = plan["version"]
-    if not (plan["tls"] and access.has_open_projections(version)):
-        return False
     nodes = [node for machine in plan["hosts"].values() for node in machine["nodes"]]
     try:
         planned = [compute_effective_options(version, node).value(_OPTION) for node in nodes]
@@ -108,9 +125,17 @@ def _awaits_migration(action: Action) -> bool:
 
 
 def _serves_strangers(action: Action, plan: Plan) -> bool:
-    """Ask the running nodes. A cluster that does not answer counts as closed."""
+    return _ask(action, plan, access.serves_strangers)
+
+
+def _has_links(action: Action, plan: Plan) -> bool:
+    return _ask(action, plan, access.shows_links_to_strangers)
+
+
+def _ask(action: Action, plan: Plan, question: t.Callable[[Target, ssl.SSLContext | None], bool]) -> bool:
+    """Ask the running nodes as a client without a user. Return False if they do not answer."""
     try:
         trust = action.load_trust(plan["tls"])
-        return access.serves_strangers(find_living_nodes(plan["endpoints"], trust)[0], trust)
+        return question(find_living_nodes(plan["endpoints"], trust)[0], trust)
     except (AnsibleError, EventStoreError):
         return False

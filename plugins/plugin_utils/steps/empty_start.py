@@ -25,6 +25,7 @@ from ..common import current_playbook, findings, runs
 from ..common.action import TaskFailure
 from ..common.findings import Backups
 from ..common.inventory_variables import Reader
+from ..common.playbook_options import read_given
 from ..common.remote import notes
 from ..common.remote.logins import visit_host
 from ..deploy import first_passwords
@@ -71,7 +72,9 @@ def _refuse_first_start(task: Task, *, is_confirmed: bool) -> None:
         _refuse_start(task, _search(task))
     if any(look.get("first_passwords_marker") for look in looks.values()):
         text = "the cluster has never run, and this playbook would start it without its passwords and its default ACL"
-        problem = Problem(UNFINISHED, text, "", remedies=[Remedy("To finish its creation", Playbook("site"))])
+        released = ",".join(_read_released(task))
+        site = Playbook("site", {"release_hold": released} if released else {})
+        problem = Problem(UNFINISHED, text, "", remedies=[Remedy("To finish its creation", site)])
         raise TaskFailure.of([problem.facts()], "Nothing was changed:")
 
 
@@ -81,8 +84,12 @@ def _refuse_start(task: Task, backups: Backups) -> None:
             task, _REPOSITORY, f"{task.host} has no rclone. {Remedy('To install it', Playbook('site'))}"
         )
     if backups.found:
-        problem = Problem(EXIST, _explain(backups), "", remedies=_make_hold(task).list_ways_to_data())
-        raise TaskFailure.of([problem.facts()], "No node was started:")
+        ways = _make_hold(task).list_ways_to_data(released=_read_released(task))
+        raise TaskFailure.of([Problem(EXIST, _explain(backups), "", remedies=ways).facts()], "No node was started:")
+
+
+def _read_released(task: Task) -> list[str]:
+    return list(read_given(task.variables, task._templar).read("release_hold"))
 
 
 # -- the search --------------------------------------------------------------------------------------------------------
@@ -221,4 +228,8 @@ def describe(task: Task) -> list[str]:
         host for host, machine in plan["hosts"].items() if machine["nodes"] and not seen.get(host, {}).get("nodes")
     ]
     verb = "would stay" if task.is_dry_run else "stay"
-    return [f"The nodes {verb} DOWN: {_explain(backups)}.", *map(str, _make_hold(task).list_ways_to_data(absent))]
+    lines = [f"The nodes {verb} DOWN: {_explain(backups)}."]
+    if absent:
+        recover = Remedy("If it can be switched on, do that first, and then", Playbook("recover"))
+        lines.append(f"This run has not seen {', '.join(absent)}, which may have newer events than a backup. {recover}")
+    return [*lines, *map(str, _make_hold(task).list_ways_to_data(absent))]

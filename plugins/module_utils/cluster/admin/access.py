@@ -84,6 +84,11 @@ def serves_strangers(leader: Target, trust: ssl.SSLContext | None) -> bool:
     return has_open_projections(version) and definitions.Leader(leader, stranger, version).has("projections")
 
 
+def shows_links_to_strangers(leader: Target, trust: ssl.SSLContext | None) -> bool:
+    """Tell whether the standard projections have ever run. Their streams stay readable for all (measured)."""
+    return Admin(trust).get([leader], "/streams/%24streams", as_user=False)[0].status == 200
+
+
 def report_open_projections(version: str, *, is_planned: bool) -> Problem:
     """Return the problem of a cluster with TLS whose projections show its events to all, or would."""
     other_way = "Use 23.10 or later, or a cluster that has never run projections" if is_planned else "Upgrade to 23.10"
@@ -173,19 +178,18 @@ class Access:
         acl = DefaultAcl(self.acl)
         for step in self._prepare(acl):
             found, wanted = step.found or {}, acl.wanted(step.found)
-            changed = [name for name in {**acl.given, **wanted} if wanted[name] != found.get(name)]
-            if given := [name for name in changed if name in acl.given]:
+            if given := [name for name in acl.given if wanted[name] != found.get(name)]:
                 yield Problem(
                     DIFFERS,
                     f"the default ACL differs from {ACL} in {', '.join(given)}, and was left as it is",
                     "Check that applications keep the rights that they need, or correct the inventory",
                     remedies=[Remedy("To apply it", Playbook("definitions"))],
                 )
-            else:  # an earlier release has applied it
+            for name in acl.list_open_metadata(found):  # an earlier release has applied it
                 yield Problem(
                     OPEN_METADATA,
-                    f"{changed[0]} has {', '.join(found[changed[0]])}, who can truncate any stream or change its ACL, "
-                    f"although {ACL} does not give them all other permissions",
+                    f"{name} has {', '.join(found[name])}, who can truncate any stream or change its ACL, "
+                    "although the ACL does not give them all other permissions",
                     "If applications need that permission, set write_metadata in the inventory",
                     remedies=[Remedy("To take it away", Playbook("definitions"))],
                 )

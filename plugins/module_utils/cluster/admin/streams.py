@@ -90,6 +90,7 @@ class DefaultAcl(Definition):
             for right, who in (entry.get(streams) or {}).items()
             if who is not None
         }
+        self._groups: dict[str, list[str]] = {}  # of each user, once ``check`` has read them
 
     @property
     def is_builtin(self) -> bool:
@@ -116,7 +117,8 @@ class DefaultAcl(Definition):
             return
         known = {EVERYONE, ADMINS, "$ops", *leader.new_names}
         for user in listed["data"]:
-            known |= {user["loginName"], *(user.get("groups") or ())}
+            self._groups[user["loginName"]] = user.get("groups") or []
+            known |= {user["loginName"], *self._groups[user["loginName"]]}
         for right, names in self.given.items():
             unknown = [name for name in names if name not in known]
             if unknown:
@@ -130,9 +132,18 @@ class DefaultAcl(Definition):
         acl = {**(found or {}), **self.given}
         for streams in STREAMS:
             name = f"{streams}.write_metadata"
-            if name in acl and name not in self.given and narrow(acl[name], self.given, streams) != acl[name]:
-                acl[name] = narrow(acl[name], acl, streams)
+            if name in acl and name not in self.given and self._exceeds(acl[name], self.given, streams):
+                acl[name] = narrow(acl[name], acl, streams, self._groups)
         return acl
+
+    def list_open_metadata(self, found: State) -> list[str]:
+        """List the rights write_metadata that get around the other rights of an ACL, and that this one would change."""
+        wanted, names = self.wanted(found), {streams: f"{streams}.write_metadata" for streams in STREAMS}
+        changed = {streams: name for streams, name in names.items() if wanted[name] != found[name]}
+        return [name for streams, name in changed.items() if self._exceeds(found[name], found, streams)]
+
+    def _exceeds(self, names: list[str], acl: t.Mapping[str, list[str]], streams: str) -> bool:
+        return not set(names) <= set(narrow(names, acl, streams, self._groups))
 
     def changes(self, found: State | None) -> list[Change]:
         wanted = self.wanted(found)
@@ -147,12 +158,22 @@ class DefaultAcl(Definition):
         return [Change("POST", SETTINGS_STREAM, [event], ", ".join(changed))]
 
 
-def narrow(names: list[str], acl: t.Mapping[str, list[str]], streams: str) -> list[str]:
-    """Return those of ``names`` whom an ACL lets read, write and delete. A right that it lacks is everyone's."""
+def narrow(
+    names: list[str], acl: t.Mapping[str, list[str]], streams: str, groups: t.Mapping[str, list[str]] | None = None
+) -> list[str]:
+    """Return those of ``names`` whom an ACL lets read, write and delete. A right that it lacks is everyone's.
+
+    ``groups``: those of each user. For example, with ``write: [shop]``, the group clients becomes its member shop.
+    """
+
+    def is_among(name: str, listed: list[str]) -> bool:
+        return not {EVERYONE, name, *(groups or {}).get(name, ())}.isdisjoint(listed)
+
     for right in ("read", "write", "delete"):
         allowed = acl.get(f"{streams}.{right}", [EVERYONE])
         if EVERYONE not in allowed:
-            names = allowed if EVERYONE in names else [name for name in names if name in (*allowed, ADMINS)]
+            staying = {name for name in names if name == ADMINS or is_among(name, allowed)}
+            names = sorted(staying.union(name for name in allowed if is_among(name, names)))
     return names
 
 

@@ -25,7 +25,7 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import access, definitions
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import access, definitions, streams
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.nodes import find_living_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.streams import DefaultAcl
@@ -166,7 +166,21 @@ def test_two_of_three_hosts_are_installed_only_for_a_restore() -> None:
         requirements.check(task)
     put_backup("backups")
     requirements.check(task)
-    assert "restore -e backup_name=latest -e stop_cluster=orders -e lost=es3`" in empty_start.describe(task)[1]
+    _verdict, unseen, restore, _empty = empty_start.describe(task)
+    assert "eventstore.cluster.recover" in unseen
+    assert "restore -e backup_name=latest -e stop_cluster=orders -e lost=es3`" in restore
+    assert "only es3 has" in restore
+
+
+def test_a_migrated_cluster_is_first_offered_its_own_backups() -> None:
+    ways = holds.Hold.await_data("me", "orders", "migrate").list_ways_to_data()
+    assert [way.commands[0].name for way in ways] == ["restore", "migrate", "site"]
+
+
+def test_the_advice_for_an_empty_start_keeps_the_release_of_a_hold() -> None:
+    put_backup("backups")
+    with pytest.raises(TaskFailure, match=r"site -e new_cluster=orders -e release_hold=es1,es2"):
+        requirements.check(prepare("start", deployed=DEPLOYED, release_hold="es1,es2"))
 
 
 HELD = {"hold": holds.read(HELD_CONFIG).facts()["hold"]}
@@ -278,6 +292,21 @@ def test_open_metadata_of_an_earlier_release_stop_no_deployment_and_are_reported
     assert [problem.code for problem in connect(nodes, ACL).compare()] == [access.OPEN_METADATA]
 
 
+@pytest.mark.parametrize("changed", [{"write_metadata": ["ops"]}, {"write": ["admin", "ops"]}])
+def test_a_pending_change_of_the_acl_does_not_hide_open_metadata(nodes: Nodes, changed: t.Any) -> None:
+    connect(nodes, {"user_streams": {**ACL["user_streams"], "write_metadata": ["$all"]}}).apply_all()
+    problems = connect(nodes, {"user_streams": {**ACL["user_streams"], **changed}}).compare()
+    assert [problem.code for problem in problems] == ["drift", access.OPEN_METADATA]
+
+
+@pytest.mark.parametrize(("groups", "kept"), [(["clients"], ["shop"]), ([], [])])
+def test_a_member_of_a_group_keeps_the_metadata_if_it_has_all_other_rights(groups: list[str], kept: list[str]) -> None:
+    found = {f"user_streams.{right}": ["clients"] for right in streams.RIGHTS}
+    acl, users = DefaultAcl({"user_streams": {"write": ["shop"]}}), [{"loginName": "shop", "groups": groups}]
+    acl.check(mock.Mock(version="22.10.5", new_names=[], ask=lambda _path: {"data": users}), found)
+    assert acl.wanted(found)["user_streams.write_metadata"] == kept
+
+
 # -- projections around the ACL ----------------------------------------------------------------------------------------
 
 ON = {"RunProjections": "All"}
@@ -312,6 +341,20 @@ def test_no_playbook_opens_a_closed_cluster(
     monkeypatch.setattr(open_projections, "_serves_strangers", mock.Mock(return_value=False))
     with expect(code):
         requirements.check(prepare(playbook, node=IN_USE if deployed else None, deployed=deployed, **variables))
+
+
+@pytest.mark.parametrize(("has_links", "code"), [(True, OPEN), (False, "")])
+def test_projections_that_were_turned_off_still_count(
+    has_links: bool, code: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(open_projections, "_serves_strangers", mock.Mock(return_value=False))
+    monkeypatch.setattr(open_projections, "find_living_nodes", mock.MagicMock())
+    monkeypatch.setattr(access, "shows_links_to_strangers", mock.Mock(return_value=has_links))
+    with expect(code):
+        requirements.check(prepare("full_stop_upgrade", node=IN_USE, deployed={"version": "5.0.11", "options": {}}))
+    task = prepare("status", deployed=DEPLOYED)
+    assert len(open_projections.check(task, task.preflight_results)) == has_links
+    requirements.check(prepare("site", node=IN_USE, deployed=DEPLOYED))  # open or not, it can still be operated
 
 
 def test_a_finished_migration_excuses_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
