@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import base64
 import functools
+import json
 import shlex
 import shutil
 import sys
@@ -17,10 +18,10 @@ from pathlib import Path
 import pytest
 
 from tests.doubles.certificates import authority, leaf, rsa_key
-from tests.integration.hosts import test_hosts
+from tests.integration.hosts.rehearsed import NEEDS_HOSTS, Hosts
 from tests.integration.hosts.test_hosts import MACHINE, ROOT, Box, until
 
-pytestmark = test_hosts.pytestmark
+pytestmark = NEEDS_HOSTS
 
 WORK = "/run/owner"
 PLAY = (
@@ -74,6 +75,26 @@ def install_package(box: Box) -> None:
     box(f"{MACHINE} exec n1 sh -ec 'cat >/root/node.deb; dpkg -i /root/node.deb' <{package}")
 
 
+def test_a_node_of_the_package_is_adopted_taken_over_and_patched(box: Box) -> None:
+    install_package(box)
+    host = Hosts(box, "n1")
+    host.run("n1", SET_UP + "systemctl stop shop; rm shop.service; systemctl daemon-reload")
+    until("the node leads", lambda: "leader" in box("curl -sm 3 http://192.168.1.11:2113/info || true").lower())
+    host.rehearse("adopt", "-e", f"adopt_inventory={WORK}/orders.yml")
+    host.inventory = "orders.yml"
+    box(f"sed -i '/DOTNET_gcServer/a\\      AWS_SECRET_ACCESS_KEY: PLANTED' {WORK}/orders.yml")
+    assert "PLANTED" not in host.rehearse("take_over", "--diff", "-e", "stop_cluster=orders")
+    assert host.run("n1", "systemctl is-active kurrentdb es-orders-database || true").split() == ["inactive", "active"]
+
+    host.put("update.yml", [{"ansible.builtin.command": "touch /run/reboot-required"}])
+    boot = host.run("n1", "cat /proc/sys/kernel/random/boot_id")
+    given = {"eventstore_turn": {"patch": [f"{WORK}/update.yml"]}, "stop_cluster": "orders"}
+    host.rehearse("patch", "-e", json.dumps(given))
+    assert host.run("n1", "cat /proc/sys/kernel/random/boot_id") != boot
+    assert "leader" in box("curl -sm 3 http://192.168.1.11:2113/info").lower()
+
+
+@pytest.mark.slow  # the test above, and the unit tests that the top of this file names
 def test_a_unit_is_taken_over_with_all_it_has_and_does_not_get_an_outdated_node_back(box: Box) -> None:
     on, play = functools.partial(run_on_machine, box), functools.partial(run_playbook, box)
     install_package(box)
@@ -111,6 +132,7 @@ def test_a_unit_is_taken_over_with_all_it_has_and_does_not_get_an_outdated_node_
     assert on("systemctl is-active kurrentdb") == "active"
 
 
+@pytest.mark.slow
 def test_a_node_with_a_pkcs12_file_is_taken_over_with_the_right_password_only(box: Box) -> None:
     on, play = functools.partial(run_on_machine, box), functools.partial(run_playbook, box)
     install_package(box)
