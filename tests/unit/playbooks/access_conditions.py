@@ -21,10 +21,6 @@ def certified(certificates: object) -> Variables:
     return {"preflight_plan": {"hosts": {"a": {"certificates": certificates}}}}
 
 
-def restored(*, is_whole: bool) -> Variables:
-    return {"__restore_done": {"is_whole": is_whole}}
-
-
 DRY: Variables = {"ansible_check_mode": True}
 IN_SITE, IN_HOOK = {"preflight_playbook": "site"}, {"preflight_playbook": ""}
 USERS = [{"name": "shop"}]
@@ -75,10 +71,7 @@ TABLES: dict[tuple[str, ...], tuple[list[Variables], list[Variables]]] = {
         for entry in ("state", "turn")
         for argument in ((), ("only_first",))
     },
-    **{
-        ("restore", step): ([restored(is_whole=True)], [restored(is_whole=False)])
-        for step in ("access.finish_restore", "access.update_scavenge")
-    },
+    **{("restore", step): ([{}], []) for step in ("access.finish_restore", "access.store_login")},
     ("site", "deploy_services.conclude"): ([{}, DRY], []),
     ("site", "Wait until the cluster is healthy", "try_default_password"): ([{}], []),
     # The record of variables, which the inspection of a host compares with the run.

@@ -18,7 +18,7 @@ ORDERS = [
     ("site", "deploy_services.prepare_wait", "es_gossip_facts", "deploy_services.conclude"),
     *((f"services/{entry}", "es_service", "access.finish_deployment") for entry in ("main", "state", "turn")),
     *((name, "scale.choose", "fence.shut_out", "scale.deploy_node", "turn.decide") for name in ("scale", "replace")),
-    ("restore", "restore.start", "restore.wait", "access.finish_restore", "access.update_scavenge"),
+    ("restore", "restore.start", "restore.wait", "access.finish_restore", "access.store_login", "restore.finish"),
     ("users", "es_user", "users.conclude"),
     (
         "services/with_hooks",

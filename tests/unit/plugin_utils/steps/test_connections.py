@@ -161,22 +161,17 @@ def test_the_users_of_a_deployment_depend_on_the_cluster_as_it_was_before(monkey
     assert seen[0]["ansible_facts"]["es_gossip"] == {"has_quorum": False}
 
 
-@pytest.mark.parametrize("user", ["admin", "ansible"])
-def test_the_scheduled_scavenge_gets_a_login_that_a_restore_has_changed(
-    monkeypatch: pytest.MonkeyPatch, user: str
+@pytest.mark.parametrize("other_hosts", [[], ["node2"]])
+def test_only_the_restore_of_a_whole_cluster_gives_each_host_and_its_jobs_the_login(
+    monkeypatch: pytest.MonkeyPatch, other_hosts: list[str]
 ) -> None:
-    known = kept_secrets.Survey("cluster1", [], KEPT.format())
-
-    def restore(_task: object) -> after_start.Outcome:
-        known.text = Secrets(user, "generated").format()
-        return after_start.Outcome()
-
-    monkeypatch.setattr(kept_secrets, "survey", lambda _task: known)
-    monkeypatch.setattr(after_start, "finish_restore", restore)
-    monkeypatch.setattr(access.timers, "set_up", lambda _task: {"changed": True})
-    host = Host(scavenge_schedule="03:00")
-    host.run("access.finish_restore")
-    assert host.run("access.update_scavenge")["changed"] == (user != "admin")
+    host = Host()
+    monkeypatch.setattr(access.restore_host, "read_request", lambda _task: Mock(other_hosts=other_hosts))
+    monkeypatch.setattr(kept_secrets, "survey", lambda _task: kept_secrets.Survey("cluster1", [], KEPT.format()))
+    monkeypatch.setattr(kept_secrets, "store", lambda _task: host.answer("secrets", None, True))
+    monkeypatch.setattr(access.job_logins, "update", lambda _task, name: host.answer("jobs", name, False))
+    host.run("access.store_login")
+    assert host.calls == ([] if other_hosts else [("secrets", None), ("jobs", "node1")])
 
 
 def test_only_the_steps_that_a_migration_can_roll_back_go_on_without_a_host(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -184,8 +179,8 @@ def test_only_the_steps_that_a_migration_can_roll_back_go_on_without_a_host(monk
     monkeypatch.setattr(migrate, "_recall_situation", lambda _task: (now, None))
     monkeypatch.setattr(migrate, "_read_wish", lambda _task: None)
     monkeypatch.setattr(migrate, "list_hosts", lambda step, _now: [f"host of {step}"])
-    monkeypatch.setattr(migrate.Progress, "begin", lambda *_given: Mock(steps=["copy", "stop"], guarded={"stop"}))
+    monkeypatch.setattr(migrate.Progress, "begin", lambda *_given: Mock(steps=["greet", "stop"], guarded={"stop"}))
     tasks = [
         (task["run"], task["step"], task["hosts"], task["is_guarded"]) for task in run_step("migrate.decide")["tasks"]
     ]
-    assert tasks == [("migrate.do", "copy", ["host of copy"], False), ("migrate.do", "stop", ["host of stop"], True)]
+    assert tasks == [("migrate.do", "greet", ["host of greet"], False), ("migrate.do", "stop", ["host of stop"], True)]
