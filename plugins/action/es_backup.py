@@ -44,7 +44,7 @@ class ActionModule(ExclusiveAction):
         from ..plugin_utils.common import windows_host
         from ..plugin_utils.windows import backups
 
-        fetch = functools.partial(backups.fetch_backup, windows_host.WindowsHost(self, self.host, check_mode=False))
+        fetch = functools.partial(backups.fetch_backup, windows_host.WindowsHost(self, self.host, is_dry_run=False))
         return self._fetch(super().run_on_windows(), fetch)
 
     def on_windows(self, host: WindowsHost) -> Result:

@@ -54,7 +54,7 @@ class ActionModule(ExclusiveAction):
 
     def _describe_without_run(self, result: Result) -> list[str]:
         """Say what a stop or a dry run has found. The notes say why any other node was passed over."""
-        is_dry_run = self._task.check_mode
+        is_dry_run = self.is_dry_run
         if self._task.args.get("state") == "stopped":
             return [("would be stopped" if is_dry_run else "stopped") if result["changed"] else "none is running"]
         if is_dry_run and result.get("changed"):

@@ -88,7 +88,7 @@ def _apply(host: WindowsHost, steps: list[urlacl.Step]) -> None:
     """Change the reservations and read them back; roll back each one that is not as wanted, and then fail."""
     commands = [command for step in steps for command in step.commands]
     rans = host.change_all(commands, then=[script.run(*urlacl.SHOW)])
-    if host.check_mode:
+    if host.is_dry_run:
         return
     existing = _read(host)
     failed = [step for step in steps if urlacl.plan([step.url], step.after or None, existing)]

@@ -55,7 +55,7 @@ def measure(name: str, endpoints: list[dict[str, str]]) -> bool:
     def decide() -> float:
         began = time.perf_counter()
         cluster = peers.ClusterClient({**asked, "owner": "bench"})
-        with permission.permit(cluster, stop, hold_s=1, check_mode=False):
+        with permission.permit(cluster, stop, hold_s=1, is_dry_run=False):
             return time.perf_counter() - began
 
     def sweep() -> float:

@@ -194,7 +194,7 @@ def test_of_many_that_ask_at_the_same_moment_one_at_a_time_is_permitted(cluster:
         asking = peers.ClusterClient(asked(cluster, wait=30.0, owner=f"controller{number}"))
         addresses = frozenset({Endpoint(f"{cluster.net}.{11 + number % 3}", 2112)})
         stop = Stop("es-cluster1", (addresses,), 3)
-        with permission.permit(asking, stop, hold_s=30, check_mode=False):
+        with permission.permit(asking, stop, hold_s=30, is_dry_run=False):
             inside.append(str(number))
             worst.append(len(inside))
             time.sleep(0.3)  # as long as a stop takes: the others must have time to be wrong

@@ -132,7 +132,7 @@ class Rebuild:
                 _remove_aside(disk, index)
 
 
-def remove_old(indexes: t.Sequence[str], opener: Opener = open_local, *, check_mode: bool) -> bool:
+def remove_old(indexes: t.Sequence[str], opener: Opener = open_local, *, is_dry_run: bool) -> bool:
     """Delete the indexes that were set aside in these directories, and tell whether there were any."""
     has_removed = False
     for path in indexes:
@@ -141,7 +141,7 @@ def remove_old(indexes: t.Sequence[str], opener: Opener = open_local, *, check_m
             if not (index / OLD_INDEX).is_dir() or (index / OLD_INDEX).is_symlink():
                 continue
             has_removed |= bool(_list_files(disk, index / OLD_INDEX))
-            if not check_mode:
+            if not is_dry_run:
                 _remove_aside(disk, index)
     return has_removed
 

@@ -86,18 +86,18 @@ def open_home(user: str | None) -> str:
     return ""
 
 
-def resolve_ids(user: str | None, group: str | None, *, check_mode: bool) -> tuple[int, int]:
+def resolve_ids(user: str | None, group: str | None, *, is_dry_run: bool) -> tuple[int, int]:
     """Return the uid and gid of a user and a group, by default the user's own group; -1 where none is given."""
     if user and not group:
         with contextlib.suppress(KeyError):  # a number, or it is still to be made
             group = str(pwd.getpwnam(user).pw_gid)
     return (
-        _look_up_id("owner", user, lambda name: pwd.getpwnam(name).pw_uid, check_mode),
-        _look_up_id("group", group, lambda name: grp.getgrnam(name).gr_gid, check_mode),
+        _look_up_id("owner", user, lambda name: pwd.getpwnam(name).pw_uid, is_dry_run),
+        _look_up_id("group", group, lambda name: grp.getgrnam(name).gr_gid, is_dry_run),
     )
 
 
-def _look_up_id(option: str, name: str | None, look_up: t.Callable[[str], int], check_mode: bool) -> int:
+def _look_up_id(option: str, name: str | None, look_up: t.Callable[[str], int], is_dry_run: bool) -> int:
     if not name:
         return -1
     if name.isascii() and name.isdigit():
@@ -105,7 +105,7 @@ def _look_up_id(option: str, name: str | None, look_up: t.Callable[[str], int], 
     try:
         return look_up(name)
     except KeyError:
-        if check_mode:
+        if is_dry_run:
             return NOT_YET_MADE
         raise ServiceError(
             f"{option} is {name!r}, which does not exist on this host", hint="Create it first, or fix the name"

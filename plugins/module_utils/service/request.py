@@ -61,12 +61,12 @@ class ServiceOptions:
     has_cluster: bool = False
     context: TaskContext = field(default_factory=TaskContext)
     upgrade: t.Mapping[str, t.Any] | None = None
-    check_mode: bool = False
+    is_dry_run: bool = False
     written: t.Collection[str] = ()
 
     @classmethod
     def parse(
-        cls, params: t.Mapping[str, t.Any], *, check_mode: bool = False, written: t.Collection[str] = ()
+        cls, params: t.Mapping[str, t.Any], *, is_dry_run: bool = False, written: t.Collection[str] = ()
     ) -> ServiceOptions:
         """Read the arguments of a task, which Ansible has validated."""
         given = {each.name: params[each.name] for each in fields(cls) if params.get(each.name) is not None}
@@ -77,7 +77,7 @@ class ServiceOptions:
         given["has_cluster"] = "cluster" in given
         given["cluster"] = ClusterOptions.parse({**TIMES, **given.get("cluster", {})})
         context = TaskContext.read(params)
-        return cls(**given, context=context, check_mode=check_mode or context.is_rehearsal, written=written)
+        return cls(**given, context=context, is_dry_run=is_dry_run or context.is_rehearsal, written=written)
 
     @property
     def operation(self) -> Operation:

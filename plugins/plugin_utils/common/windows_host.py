@@ -52,7 +52,7 @@ class WindowsHost:
 
     action: Base
     name: str
-    check_mode: bool
+    is_dry_run: bool
     commands: list[str] = field(default_factory=list)
     # What parts that were asked together have printed, and between which times of the controller they were asked.
     _known: dict[str, str] = field(default_factory=dict)
@@ -151,7 +151,7 @@ class WindowsHost:
         parts = [script.run(*command) for command in commands]
         for part in parts:
             script.encoded(script.together([part]))  # refused now if it would be later
-        if self.check_mode:
+        if self.is_dry_run:
             return []
         self._known.clear()
         given = [*parts, *then]
@@ -162,7 +162,7 @@ class WindowsHost:
     def change_in_order(self, commands: t.Sequence[t.Sequence[str]], then: t.Sequence[str] = ()) -> None:
         """Run programs like ``change_all``, but stop at the first that does not exit with 0, and raise HostError."""
         self.commands += [format_command_line(*command) for command in commands]
-        if self.check_mode:
+        if self.is_dry_run:
             return
         self.run_ahead([script.run(*command) for command in commands], then)
         for command in commands:
@@ -180,7 +180,7 @@ class WindowsHost:
     def change(self, part: str, *, shown: str) -> answers.Said | None:
         """Run a part that changes something, which ``commands`` has as ``shown``; nothing in check mode."""
         self.commands.append(shown)
-        if self.check_mode:
+        if self.is_dry_run:
             return None
         self._known.clear()
         return self.answer(part, where=shown)

@@ -31,7 +31,7 @@ def find_clients(
     places = "the sockets and the log"
     try:
         with visit_host(action, host) as visitor:
-            windows = WindowsHost(visitor, host, check_mode=False)
+            windows = WindowsHost(visitor, host, is_dry_run=False)
             found += clients.select_connected(_list_connections(windows), tcp_port, tls_port)
             places = "the log"
             for path, size in _list_logs(windows, log) if log else ():

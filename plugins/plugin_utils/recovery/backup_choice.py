@@ -42,7 +42,7 @@ def find(search: Search, request: RestoreRequest, nodes: Nodes) -> Found:
     if doubt and request.restore_again:
         raise ServiceError.of(doubt)
     needs_none = not name and until  # the logs of the nodes serve
-    problem = None if needs_none else lookup.check_exists(name, places, is_check=request.is_dry_run)
+    problem = None if needs_none else lookup.check_exists(name, places, is_dry_run=request.is_dry_run)
     having, is_stored = places.find_machines(name), places.is_stored(name)
     is_away = bool(name) and places.must_receive(name)
     if name and not problem and not (is_away and is_stored):  # the plan describes those of the repository

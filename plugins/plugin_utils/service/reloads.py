@@ -125,13 +125,13 @@ def _list_verdicts(entries: _Entries, *phases: str) -> list[Verdict]:
     return [entry["verdict"] for entry in entries.values() if entry["verdict"] and entry["phase"] in phases]
 
 
-def reload(run: t.Callable[[Result], Result], arguments: Arguments, roster: Roster, *, is_check: bool) -> Result:
+def reload(run: t.Callable[[Result], Result], arguments: Arguments, roster: Roster, *, is_dry_run: bool) -> Result:
     """Ask the peers, reload, and ask them again. ``run`` runs the module; a refusal raises ServiceError."""
     rehearsal = dataclasses.replace(TaskContext.read(arguments), step=Step.REHEARSE).add_to(arguments)
     with roster.join():
         before = run(rehearsal)
         if before.get("failed"):
-            return _warn_in_check_mode(run(arguments), before["msg"]) if is_check else before
+            return _warn_in_check_mode(run(arguments), before["msg"]) if is_dry_run else before
         verdict = before.get("verdict")
         roster.update(phase=_WILLING, verdict=verdict)
         try:
@@ -143,7 +143,7 @@ def reload(run: t.Callable[[Result], Result], arguments: Arguments, roster: Rost
                 # In check mode, earlier batches have not reloaded and still object.
                 peer_verdict.check_reload(verdict, [*willing, *earlier], failed)
         except ServiceError as error:
-            if not is_check:
+            if not is_dry_run:
                 error.hint += f". {peer_verdict.advise_to_reload(str(arguments.get('name')), roster.ansible)}"
                 raise
             return _warn_in_check_mode(run(arguments), str(error))
@@ -151,7 +151,7 @@ def reload(run: t.Callable[[Result], Result], arguments: Arguments, roster: Rost
         if result.get("failed"):
             return result
         roster.update(phase=_RELOADED)
-        if is_check or not verdict:
+        if is_dry_run or not verdict:
             return result
         reloaded = [*_list_verdicts(roster.await_reloads(), _RELOADED), *roster.list_earlier()]
         return _add_verdict(result, run(rehearsal).get("verdict"), reloaded)

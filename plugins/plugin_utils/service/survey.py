@@ -111,7 +111,7 @@ def _visit(action: Action, own: str, host: str, question: Question) -> Finding:
                 return inspect(lambda path: read_with_shell(visitor, path), configs, directories, service)
             from ..common.windows_host import WindowsHost
 
-            return inspect(WindowsHost(visitor, host, check_mode=True).read, configs, directories, is_windows=True)
+            return inspect(WindowsHost(visitor, host, is_dry_run=True).read, configs, directories, is_windows=True)
     except (AnsibleError, EventStoreError, LookupError, ValueError):
         return Finding(None)
 

@@ -69,7 +69,7 @@ def create_authority(task: Task) -> StepResult | None:
     require_cryptography()
     source = find_folder(task.plan, task.find_file)
     refuse_second_authority(os.path.join(source, sets.FOLDER), task.plan)
-    result = make_authority(source, task.plan["cluster_name"], check_mode=task.is_dry_run)
+    result = make_authority(source, task.plan["cluster_name"], is_dry_run=task.is_dry_run)
     for line in result["msg"].splitlines():
         show(line)
     return result

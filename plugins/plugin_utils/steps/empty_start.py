@@ -135,7 +135,7 @@ def _search_host(task: Task, host: str) -> bool:
     from ..windows import backups
 
     with visit_host(task, host) as visitor:
-        return backups.has_backups(WindowsHost(visitor, host, check_mode=True), directory, cluster)
+        return backups.has_backups(WindowsHost(visitor, host, is_dry_run=True), directory, cluster)
 
 
 def _search_other_storage(task: Task, hosts: t.Sequence[str]) -> bool:

@@ -118,7 +118,7 @@ def _require_rules(task: Task, fence: Fence | None) -> None:
 
 def write(task: Task) -> StepResult | None:
     """Write the record. A node from before the fence must be stopped and held, and returning hosts must be let in."""
-    fence = fences.require_fence(task, check_mode=task.is_dry_run)
+    fence = fences.require_fence(task, is_dry_run=task.is_dry_run)
     look = get_host_state(task.variables)
     if not fence and not record.get_own_fence(look):
         return None

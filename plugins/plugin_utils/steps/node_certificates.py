@@ -87,7 +87,7 @@ def try_planned(action: Action) -> dict[str, str]:
 
 def install(action: Action, order: Order, *, check: bool, examined: Examination | None = None) -> Replacement:
     """Check the certificates of all hosts, and install those of this one. ``examined``: what it has now, if known."""
-    fence = fences.require_fence(action, check_mode=check)
+    fence = fences.require_fence(action, is_dry_run=check)
     folder, _advice = _open_folder(action, fence)
     place, host = _locate(action, fence, check=check), action.host
     if order.is_renewal and (account := fences.collect_looks(action).get(host, {}).get("deployed", {}).get("account")):

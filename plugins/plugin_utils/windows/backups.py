@@ -69,7 +69,7 @@ def make_backup(host: WindowsHost, params: Params) -> dict[str, t.Any]:
             WindowsExclusive(mirror, db, params["cluster"], node_backup.REFUSED),
             WindowsMachine(mirror),
         )
-        result = node_backup.run(params, check=host.check_mode, source=source)
+        result = node_backup.run(params, check=host.is_dry_run, source=source)
         warnings = [mirror.translate(text) for text in result.get("warnings", ())]
         return {**result, "directory": mirror.locate(Path(result["directory"])), "warnings": warnings}
 
@@ -136,7 +136,7 @@ class WindowsStore(store.Store):
             raise ServiceError(problem, where=str(self.path), hint=hint)
 
     def note_failure(self, name: str, files: t.Collection[str] = ()) -> None:
-        if not self._mirror.host.check_mode:
+        if not self._mirror.host.is_dry_run:
             super().note_failure(name, files)
 
     def receive(self, source: Path) -> None:

@@ -58,10 +58,10 @@ def examine(host: WindowsHost, place: Place) -> Examination:
 
 def replace(host: WindowsHost, place: Place, supply: Supply, *, is_deep: bool = False) -> Replacement:
     """Do as ``placement.replace``. ``is_deep``: also read the subdirectories of the CAs, whose keys must stay."""
-    may_change = not host.check_mode
+    may_change = not host.is_dry_run
     with open_private_mirror(host) as mirror:
         copy = _copy(mirror, place, may_change=may_change, is_deep=is_deep)
-        done = placement.replace(copy.place, supply, check=host.check_mode)
+        done = placement.replace(copy.place, supply, check=host.is_dry_run)
         if done.is_changed and copy.has_unread_files:
             return replace(host, place, supply, is_deep=True)  # only the mirror has changed
         if done.is_changed and may_change:

@@ -69,12 +69,12 @@ class Distribution:
             after["versions"] = [self._home]
             with self._obtain_archive() as path:
                 after["entries"] = self._unpack(path, missing)
-        if missing and not self._host.check_mode and not unpacks:
+        if missing and not self._host.is_dry_run and not unpacks:
             self._make_directories(missing)
         if lacking:
             after["programs"] = [program.path for program in lacking]
         removed = self._find_superfluous()
-        if not self._host.check_mode:
+        if not self._host.is_dry_run:
             for program in lacking:
                 single_files.install(self._host, program)
             for path in removed:
@@ -141,7 +141,7 @@ class Distribution:
         host, parent = self._host, ntpath.dirname(self._home)
         if host.kind_of(ntpath.join(source, self._executable)) != FILE:
             raise DistributionError(f"{self._executable} is not there", where=source, hint="Nothing was copied")
-        if host.check_mode:
+        if host.is_dry_run:
             return
         files = self._list_files(source)
         data = {ntpath.dirname(path) for path in files if path.endswith((".chk", f"\\{INDEX_MAP}"))}
@@ -204,7 +204,7 @@ class Distribution:
                     hint="Nothing was unpacked. Check that the archive is for Windows",
                 )
         entries = archive.top_level
-        if not self._host.check_mode:
+        if not self._host.is_dry_run:
             # Without a manager, only a wrapper can run a node up to 5.x.
             has_logs = network.MANAGER_PROGRAM in entries or bool(self._params["programs"] and self._is_before_20_6)
             self._transfer_and_unpack(path, archive.top, archive.size, missing, has_logs=has_logs)
@@ -269,7 +269,7 @@ class Distribution:
     def _uninstall(self) -> dict[str, t.Any]:
         if self._host.kind_of(self._home) != DIRECTORY or self._read_checksum() is None:
             return {"changed": False, "removed": []}
-        programs = [] if self._host.check_mode else _find_inside(self._home, self._list_programs())
+        programs = [] if self._host.is_dry_run else _find_inside(self._home, self._list_programs())
         if programs:
             raise DistributionError(
                 f"is used by {', '.join(programs)}, as a process or as a service that is installed",
@@ -279,7 +279,7 @@ class Distribution:
         if found := self._find_database(self._home):
             hint = "Nothing was removed. Move the database out of this directory"
             raise DistributionError(f"expected no database in it, found one in {found}", where=self._home, hint=hint)
-        if not self._host.check_mode:
+        if not self._host.is_dry_run:
             self._remove(self._home)
         diff = {**DIFF_TITLES, "before": {"versions": [self._home]}, "after": {"versions": []}}
         return {"changed": True, "removed": [self._home], "diff": diff}

@@ -78,7 +78,7 @@ def current(task: Task, path: str, check: t.Callable[[str | None], object]) -> t
 def replace(task: Task, files: t.Sequence[Desired]) -> list[dict[str, t.Any]]:
     """Bring the files to what is desired, all or none; return the result of each."""
     host = task.host
-    changed = [file for file in files if file.result["changed"]] if not host.check_mode else []
+    changed = [file for file in files if file.result["changed"]] if not host.is_dry_run else []
     for directory, path in {ntpath.dirname(file.path): file.path for file in changed}.items():
         if host.kind_of(directory) != DIRECTORY:
             raise ConfigError(
@@ -207,6 +207,6 @@ def remove(task: Task, path: str) -> dict[str, t.Any]:
     kind = host.kind_of(path)
     if kind == DIRECTORY:
         raise ConfigError("expected a file, found a directory", where=path, hint="Set the path of a file")
-    if kind != ABSENT and not host.check_mode:
+    if kind != ABSENT and not host.is_dry_run:
         host.remove(path)
     return report_removal(path, changed=kind != ABSENT)

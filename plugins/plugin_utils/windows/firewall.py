@@ -39,7 +39,7 @@ def bring_for_service(
     if params["state"] == State.ABSENT:
         return _set_rules(host, params["name"], {})
     server = Server(host, params)
-    own = server.files(required=not host.check_mode).effective
+    own = server.files(required=not host.is_dry_run).effective
     if own is None:  # a dry run before the files exist
         return {"changed": False}
     options = [each.by_name for each in (own, *([] if server.is_node else server.read_nodes(own)))]
@@ -56,7 +56,7 @@ def _set_rules(host: WindowsHost, prefix: str, planned: t.Mapping[str, windows_f
         wanted[for_peers] = _keep_former_peers(host, wanted[for_peers], found.get(for_peers.lower()))
     for name in names:
         _change(host, name, found.get(name.lower()), wanted.get(name), result)
-    if result.changed and not host.check_mode:
+    if result.changed and not host.is_dry_run:
         _verify(host, names, wanted)
     return {"changed": result.changed, "diff": {"before": result.before, "after": result.after}}
 
@@ -150,7 +150,7 @@ def check_ports(host: WindowsHost, machine: MachinePlan) -> t.Iterator[Problem]:
 
 def collect_notes(host: WindowsHost, machine: MachinePlan, *, runs: bool) -> t.Iterator[str]:
     """Yield advice if the firewall may block the ports. It is no problem: rules of the operator may open them."""
-    if runs or not (host.check_mode or machine.get("firewall")):  # the question takes a start of PowerShell
+    if runs or not (host.is_dry_run or machine.get("firewall")):  # the question takes a start of PowerShell
         return
     said = host.say(script.list_firewall_profiles(), where="firewall")
     if said.kind != "ROWS":  # the service of the firewall is off

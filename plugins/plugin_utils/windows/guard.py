@@ -30,14 +30,14 @@ def permit(
     host: WindowsHost, peers: ClusterClient | None, stop: conditions.Stop, *, hold_s: float
 ) -> t.Iterator[permission.Permission]:
     """Do as ``permission.permit``, but yield a ``Claimed`` if the other nodes have to be permitted."""
-    if peers and stop.nodes and not peers.override and not host.check_mode:
+    if peers and stop.nodes and not peers.override and not host.is_dry_run:
         permitted = Claimed(host, peers, stop, hold_s=hold_s)
         with permitted.apart():
             permitted.decide()
             yield permitted
     else:
         with contextlib.ExitStack() as held:
-            yield held.enter_context(permission.permit(peers, stop, hold_s=hold_s, check_mode=host.check_mode))
+            yield held.enter_context(permission.permit(peers, stop, hold_s=hold_s, is_dry_run=host.is_dry_run))
 
 
 class Claimed(permission.ClusterPermission):

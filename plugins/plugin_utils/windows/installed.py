@@ -114,7 +114,7 @@ class InstalledManager(WindowsService):
             self._wait_until_in_sync(was_started=False)
 
     def _wait_until_in_sync(self, *, was_started: bool) -> None:
-        if not self._host.check_mode:
+        if not self._host.is_dry_run:
             self._result.warnings += wait_until_caught_up(
                 self._manager.planned,
                 lambda: self.cluster.find_again().make_peers(self.request),

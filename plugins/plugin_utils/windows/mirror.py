@@ -232,7 +232,7 @@ class Mirror:
         self.host.do(part, where=where)
 
     def _keep(self) -> None:
-        if self.host.check_mode:
+        if self.host.is_dry_run:
             raise AssertionError("nothing is changed in check mode")
         for keep in self.keepers:
             keep()

@@ -57,7 +57,7 @@ def update(host: WindowsHost, step: Step, *, installs: bool, check: bool) -> Hos
 def reboot(host: WindowsHost, step: Step, timeout_s: int, installed: t.Collection[str]) -> None:
     """Reboot the host, and check that the updates with these titles have survived that."""
     _require_collection(host)
-    if not host.check_mode:
+    if not host.is_dry_run:
         _run(step, "win_reboot", host, reboot_timeout=timeout_s)
         _require_installed(host, step, installed)
 

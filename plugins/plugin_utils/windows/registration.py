@@ -125,7 +125,7 @@ class Registration:
         if wanted.account != now.account:
             self._result.change(f"account of {self._name}", f"{now.account}\n", f"{wanted.account}\n")
             self._run([services.set_account(self._name, wanted.account)])
-        elif wanted != now and not self._host.check_mode:
+        elif wanted != now and not self._host.is_dry_run:
             self._server.again()
 
     def _set_values(self, keys: nssm.Keys) -> None:
@@ -177,7 +177,7 @@ class Registration:
         if not self._server.is_node:
             return
         name, found = restarts.name_task(self._name), self._host.run(*restarts.query(self._name))
-        is_wrapped = self._server.found.settings.wrapper or (self._host.check_mode and self._wrapper)
+        is_wrapped = self._server.found.settings.wrapper or (self._host.is_dry_run and self._wrapper)
         if not is_wanted or is_wrapped or self._mode == services.MANUAL:
             if not found.code:
                 self._result.change(f"task {name}", "registered\n", "")
@@ -226,7 +226,7 @@ class Registration:
     def _run(self, commands: t.Sequence[t.Sequence[str]]) -> None:
         if commands:
             self._host.change_in_order(commands, then=self._server.parts)
-            if not self._host.check_mode:
+            if not self._host.is_dry_run:
                 self._server.again()
 
     def _make_error(self, problem: str) -> ServiceError:

@@ -118,7 +118,7 @@ class _Node:
         if fault:
             hint = "It keeps running with its former configuration. Correct its files, and reload it again"
             raise ServiceError(f"not reloaded: {fault}", where=self._name, hint=hint)
-        if self._mirror.host.check_mode:
+        if self._mirror.host.is_dry_run:
             return {}
         # Not verified: the certificate that it still serves may have expired, and the request has no secret.
         context = tls.build_unverified_context()

@@ -136,7 +136,7 @@ class Replacement(WindowsService):
         if state == State.STOPPED and other_runs:  # done before, perhaps by a run that was killed then
             self._registration.keep_task(is_wanted=False)
             return super().bring_to(State.STOPPED, cluster)
-        files = self._server.files(required=not self._host.check_mode)
+        files = self._server.files(required=not self._host.is_dry_run)
         self._refuse_unfit(files, cluster, is_stopped=not (runs or other_runs))
         if state == State.STARTED:
             self._take_over(files, cluster)
@@ -180,7 +180,7 @@ class Replacement(WindowsService):
             self._registration.disable()
             self._registration.set_launch(self._registration.planned(self._program, is_new=self._is_new))
             self._registration.grant(self._registration.missing_rights(files))
-            if self._host.check_mode:
+            if self._host.is_dry_run:
                 return
             write(self._host, {foreign.locate_record(self._config): foreign.format_record(record)})
             other.stop(permitted, record.data)
@@ -233,7 +233,7 @@ class Replacement(WindowsService):
         stop = Stop(self._name, tuple(running.addresses.values()), running.cluster_size)
         with guard.permit(self._host, cluster, stop, hold_s=2 * self._timeout_s) as permitted:
             self._result.change(f"{other.name} runs the node", "False\n", "True\n")
-            if self._host.check_mode or not files.effective:
+            if self._host.is_dry_run or not files.effective:
                 return
             if runs:
                 self._stop(running, permitted)

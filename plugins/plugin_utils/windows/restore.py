@@ -41,7 +41,7 @@ def look(host: WindowsHost, query: LogQuery, orders: t.Sequence[Order]) -> Look:
 
 def restore_backup(host: WindowsHost, order: Order, *, only_copies: bool = False) -> Outcome:
     with _open_target(host, order) as (mirror, target):
-        done = node_restore.put_backup(target, only_copies=only_copies, check=host.check_mode)
+        done = node_restore.put_backup(target, only_copies=only_copies, check=host.is_dry_run)
         return done._replace(previous=mirror.translate(done.previous))
 
 
@@ -52,7 +52,7 @@ def confirm(host: WindowsHost, order: Order) -> None:
 
 def finish(host: WindowsHost, order: Order) -> bool:
     with _open_target(host, order) as (_mirror, target):
-        return node_restore.record_end(target, check=host.check_mode)
+        return node_restore.record_end(target, check=host.is_dry_run)
 
 
 @contextlib.contextmanager

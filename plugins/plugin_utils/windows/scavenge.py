@@ -24,7 +24,7 @@ from .work import WindowsExclusive
 def scavenge_node(host: WindowsHost, params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Do the work of es_scavenge."""
     with open_mirror(host) as mirror:
-        return scavenge.run(params, check=host.check_mode, machine=WindowsMachine(mirror, params))
+        return scavenge.run(params, check=host.is_dry_run, machine=WindowsMachine(mirror, params))
 
 
 def has_stream_filter(host: WindowsHost, node: NodePlan) -> bool:

@@ -172,7 +172,7 @@ class WindowsService:
             self._node_files.next_folder = self._find_next_folder()
             problems += self._find_port_clashes(files)
         # An upgrade has checked its program, and in check mode an earlier task may bring it.
-        is_settled = self._staged or not self._program or (self._host.check_mode and occasion is StartReason.RESTART)
+        is_settled = self._staged or not self._program or (self._host.is_dry_run and occasion is StartReason.RESTART)
         if is_settled or self._host.kind_of(self._program) == FILE:
             return problems
         return [*problems, f"the program {self._program} does not exist"]
@@ -193,17 +193,17 @@ class WindowsService:
         running, self._running = self._running, None
         if running:
             self._stop(running, permitted)
-        elif self._server.found.runs and not self._host.check_mode:
+        elif self._server.found.runs and not self._host.is_dry_run:
             self._stop_failed()
 
     def begin(self, result: states.Outcome, permitted: permission.Permission) -> None:
         self._grant_rights()
-        if self._steps.stops and not self._host.check_mode:
+        if self._steps.stops and not self._host.is_dry_run:
             self._refuse_taken(self._files.planned)
         stall_s = self._peers.stall_s if self._peers else self._timeout_s
         with self.admission.let_in(result):
             self._start_or_roll_back(self._files.planned, permitted, self._staged, stall_s)
-        if not self._host.check_mode:
+        if not self._host.is_dry_run:
             self._node_files.note_running()
 
     def wait_until_joined(self) -> None:
@@ -275,7 +275,7 @@ class WindowsService:
 
     def _read_files(self, state: State, staged: upgrade.StagedFiles | None) -> _Configurations:
         """Read the configuration in use, and that for the next start. Refuse an upgrade that has no rollback."""
-        required = state in (State.STARTED, State.RESTARTED) and not self._host.check_mode
+        required = state in (State.STARTED, State.RESTARTED) and not self._host.is_dry_run
         in_use = self._server.files(required=required and not staged)
         if not staged:
             return _Configurations(in_use, in_use)
@@ -286,7 +286,7 @@ class WindowsService:
     def _can_start_with_installer(self) -> bool:
         """Tell whether the default settings of the vendor's installer will do, so that its script can also start."""
         has_settings = self._is_node or self._missing_rights or self._params["user"] or self._params["enabled"] is False
-        return not (has_settings or self._staged or self._node_files.is_mirrored or self._host.check_mode)
+        return not (has_settings or self._staged or self._node_files.is_mirrored or self._host.is_dry_run)
 
     def _apply_settings(self, state: State, files: servers.Files) -> None:
         """Bring the settings of a service to the state, where nothing is to be started."""
@@ -336,7 +336,7 @@ class WindowsService:
 
     def _require_program(self) -> None:
         """Raise ServiceError if the vendor's program, which installs and removes a manager, is missing."""
-        if self._program and (self._host.check_mode or self._host.kind_of(self._program) == FILE):
+        if self._program and (self._host.is_dry_run or self._host.kind_of(self._program) == FILE):
             return
         raise self._make_error(
             f"the program {self._program} does not exist" if self._program else "executable is missing",
@@ -345,7 +345,7 @@ class WindowsService:
         )
 
     def _require_wrapper(self) -> None:
-        if self._wrapper and not self._host.check_mode and self._host.kind_of(self._wrapper) != FILE:
+        if self._wrapper and not self._host.is_dry_run and self._host.kind_of(self._wrapper) != FILE:
             raise self._make_error(
                 f"the wrapper {self._wrapper} does not exist",
                 "Nothing was stopped",
@@ -393,7 +393,7 @@ class WindowsService:
         self._wait_until_gone("it was uninstalled, but still exists")
 
     def _wait_until_gone(self, problem: str) -> None:
-        if self._host.check_mode:
+        if self._host.is_dry_run:
             return
         waited = wait_until(self._server.again, lambda look: look.state is None, timeout_s=self._timeout_s)
         if waited.ok:
@@ -576,7 +576,7 @@ class WindowsService:
     ) -> None:
         """Start the service as planned. If another version, account or wrapper fails, roll back, and fail."""
         before, wanted = self._registration.launch, self._registration.planned(self._program, is_new=self._is_new)
-        if self._host.check_mode:
+        if self._host.is_dry_run:
             self._start(files, wanted)
             return
         notes: list[str] = []

@@ -31,8 +31,8 @@ def inspect(host: WindowsHost, config: str, data: t.Sequence[str], indexes: t.Se
 def replace(host: WindowsHost, path: str, content: str, old_indexes: t.Sequence[str]) -> bool:
     file, opener = host.look(path), functools.partial(disk.open_directory, host)
     stored = file.content.decode("utf-8", "replace") if file else ""
-    has_removed = old_index.remove_old(old_indexes, opener, check_mode=host.check_mode)
-    if not host.check_mode:
+    has_removed = old_index.remove_old(old_indexes, opener, is_dry_run=host.is_dry_run)
+    if not host.is_dry_run:
         if content:  # also the same again, which renews its age
             files.write(host, {path: content.encode()})
         elif stored:

@@ -238,7 +238,7 @@ def test_a_new_authority_has_its_key_and_the_former_one_stays_trusted(disks: Dis
     folder = disks.root / "certificates/ca"
 
     def make() -> None:
-        certificate_folder.make_authority(str(folder.parent), "orders", check_mode=False)
+        certificate_folder.make_authority(str(folder.parent), "orders", is_dry_run=False)
 
     for crash in disks.cut_power(make):
         assert not (crash.is_done or (folder / "ca.crt").exists()) or "PRIVATE KEY" in (folder / "ca.key").read_text()

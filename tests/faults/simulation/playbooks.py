@@ -23,7 +23,7 @@ class Task(t.NamedTuple):
     arguments: Values
     host: str
     variables: Values
-    is_check: bool
+    is_dry_run: bool
 
 
 class _Undefined(jinja2.ChainableUndefined, jinja2.StrictUndefined):
@@ -110,8 +110,8 @@ class Play:
             name, arguments = arguments["name"].rpartition(".")[2], task.get("vars", {})
         for host in hosts[:1] if task.get("run_once") else hosts:
             variables = self.collect_variables(host)
-            is_check = bool(task.get("check_mode", variables["ansible_check_mode"]))
-            result = self._perform(Task(name, arguments, host, variables, is_check))
+            is_dry_run = bool(task.get("check_mode", variables["ansible_check_mode"]))
+            result = self._perform(Task(name, arguments, host, variables, is_dry_run))
             self._register(task, hosts if task.get("run_once") else [host], result)
 
     def _register(self, task: Values, hosts: t.Iterable[str], result: Values) -> None:

@@ -386,7 +386,7 @@ class _Run:
             self._services.begin_task()
         constants.DEFAULT_LOCAL_TMP = self._directory  # type: ignore[attr-defined]
         if task.name == "services":
-            self.control(node, task.arguments.get("services_state", "started"), is_check=task.is_check)
+            self.control(node, task.arguments.get("services_state", "started"), is_dry_run=task.is_dry_run)
         elif task.name == "preflight":
             self.play.hostvars[task.host]["preflight_look"] = _look(node)
         elif task.name == "es_step":
@@ -423,7 +423,7 @@ class _Run:
         if step in ("hold", "stop"):
             _require_success(self.act(task._replace(name="promote", arguments={"run": "promote.require_as_seen"})))
         if step in ("hold", "stop", "start"):
-            self.control(node, "started" if step == "start" else "stopped", is_check=task.is_check)
+            self.control(node, "started" if step == "start" else "stopped", is_dry_run=task.is_dry_run)
         else:
             self.announce(step)
             return _require_success(self.act(task._replace(name="promote")))
@@ -432,15 +432,15 @@ class _Run:
     def announce(self, step: str) -> None:
         self._services.announce(step)
 
-    def control(self, node: Node, state: str, *, is_check: bool, arguments: Values | None = None) -> None:
+    def control(self, node: Node, state: str, *, is_dry_run: bool, arguments: Values | None = None) -> None:
         if owner := runs.find_hold_owner(node.host):
             _refuse(filter(None, [holds.check_own(holds.read_hold(node.config), owner, node.host)]))
-        if state == "stopped" and not is_check:
+        if state == "stopped" and not is_dry_run:
             self._services.announce("stop")
             holds.acquire(node.config, self._playbook, self._owner, arguments=arguments or {"stop_cluster": NAME})
             runs.note_hold(node.host, "db", self._owner)
             self._services.stop(node)
-        elif not is_check:
+        elif not is_dry_run:
             self._services.announce("start")
             holds.release(node.config)
             runs.note_hold(node.host, "db", "")
@@ -463,7 +463,7 @@ class _Action:
 
     def __init__(self, run: _Run, task: Task) -> None:
         self._run, self._given, self.variables, self.plan = run, task, task.variables, run.plan
-        self._task = types.SimpleNamespace(args=task.arguments, check_mode=task.is_check, delegate_to=None)
+        self._task = types.SimpleNamespace(args=task.arguments, check_mode=task.is_dry_run, delegate_to=None)
         self._templar = types.SimpleNamespace(template=lambda value, **_how: value)
 
     def visit(self, host: str) -> _Action:
@@ -473,11 +473,11 @@ class _Action:
         return None, _fill(spec, self._task.args)
 
     def run_module(self, arguments: Values) -> Values:
-        return _run_module(self._given.name, arguments, check=self._given.is_check)
+        return _run_module(self._given.name, arguments, check=self._given.is_dry_run)
 
     def run_step(self, name: str, arguments: Values, *, check: bool = False) -> Values:
-        task = self._given._replace(name=name, arguments=arguments, is_check=check or self._given.is_check)
-        return self._run.act(task) if name in _STAND_INS else _run_module(name, arguments, check=task.is_check)
+        task = self._given._replace(name=name, arguments=arguments, is_dry_run=check or self._given.is_dry_run)
+        return self._run.act(task) if name in _STAND_INS else _run_module(name, arguments, check=task.is_dry_run)
 
 
 class _Promotion(_Action, es_step.ActionModule):  # type: ignore[misc]  # its stand-ins have narrower types
@@ -532,7 +532,7 @@ class _Restore(_Action, es_step.ActionModule):  # type: ignore[misc]  # as above
     def run_step(self, name: str, arguments: Values, *, check: bool = False) -> Values:  # type: ignore[override]
         assert name == "es_service"
         typed = dict(TaskContext.read(arguments).hold_arguments)
-        self._run.control(self._run.nodes[self.host], arguments["state"], is_check=check, arguments=typed)
+        self._run.control(self._run.nodes[self.host], arguments["state"], is_dry_run=check, arguments=typed)
         return {}
 
 
@@ -549,7 +549,7 @@ class _Repair(_Action, es_step.ActionModule):  # type: ignore[misc]  # as above
 
     def run_step(self, name: str, arguments: Values, *, check: bool = False) -> Values:  # type: ignore[override]
         assert name == "es_service"
-        self._run.control(self._run.nodes[self.host], arguments["state"], is_check=check)
+        self._run.control(self._run.nodes[self.host], arguments["state"], is_dry_run=check)
         return {}
 
 

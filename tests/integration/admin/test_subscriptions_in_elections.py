@@ -94,7 +94,7 @@ def prepare_as_node(nodes: ModernNodes, number: int, *, is_known: bool = True, *
     files = nodes.files(number)
     if is_known:
         peers.introduce((str(files["CertificateFile"]), str(files["CertificatePrivateKeyFile"]), ""))
-    return as_node.prepare(peers, Stop("db", (frozenset({Endpoint(nodes.ips[number], 2113)}),), 3), is_check=False)
+    return as_node.prepare(peers, Stop("db", (frozenset({Endpoint(nodes.ips[number], 2113)}),), 3), is_dry_run=False)
 
 
 def test_the_certificate_of_a_node_serves_in_place_of_the_password(nodes: ModernNodes) -> None:

@@ -85,7 +85,7 @@ def test_the_example_deploys_two_clusters_that_refuse_each_other(site: Site) -> 
 
 def test_the_advice_separates_a_deployed_cluster_without_a_restart(site: Site) -> None:
     shared, own = site.folder / "certificates/ca", site.folder / "certificates/cluster1/ca"
-    make_authority(str(shared.parent), "orders", check_mode=False)
+    make_authority(str(shared.parent), "orders", is_dry_run=False)
     site.change(eventstore_certificates=str(shared.parent))  # without it, a new cluster generates its own CA
     assert "authority-shared" in run(site, "site.yml")
     assert accepts(f"{NET}.11", shared, shared)

@@ -77,7 +77,7 @@ class Hosts(ModernNodes):
         return results
 
     def reload(
-        self, *numbers, turn=("", ""), batch=3, forks=5, is_check=False, meanwhile=lambda _number: None, **arguments
+        self, *numbers, turn=("", ""), batch=3, forks=5, is_dry_run=False, meanwhile=lambda _number: None, **arguments
     ):
         """Return the result of each host."""
         task = turn[0] or uuid.uuid4().hex
@@ -87,7 +87,7 @@ class Hosts(ModernNodes):
                 if TaskContext.read(given).step:
                     return {"verdict": peer_trial.ask_before_reload(self.look(number))}
                 meanwhile(number)
-                if not is_check:
+                if not is_dry_run:
                     self.hang_up(number)
                 return {"changed": True}
 
@@ -96,7 +96,7 @@ class Hosts(ModernNodes):
                     run,
                     {"name": "db", **arguments},
                     reloads.Roster(task, str(number), batch, forks, turn[1]),
-                    is_check=is_check,
+                    is_dry_run=is_dry_run,
                 )
             except ServiceError as error:
                 return {"failed": True, **error.facts()}
@@ -210,7 +210,7 @@ def test_hosts_that_are_not_notified_do_not_count(hosts, monkeypatch):
     hosts.renew(1, common_name="orders")
     hosts.require_refusal("cluster: {override: db}", 1)
     hosts.require_refusal("does not reload", 1, cluster={"override": "another"})
-    assert "the real run fails" in hosts.reload(1, is_check=True)[0]["warnings"][0]
+    assert "the real run fails" in hosts.reload(1, is_dry_run=True)[0]["warnings"][0]
     assert "Restart no node" in hosts.reload(1, cluster={"override": "db"})[0]["warnings"][0]
 
 

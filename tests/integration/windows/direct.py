@@ -50,8 +50,8 @@ class Direct(WithoutTask):
             transport="winrm", close=lambda: None, _play_context=self._play_context
         )
 
-    def host(self, *, check_mode: bool = False) -> WindowsHost:
-        return WindowsHost(t.cast("t.Any", self), "win1", check_mode)
+    def host(self, *, is_dry_run: bool = False) -> WindowsHost:
+        return WindowsHost(t.cast("t.Any", self), "win1", is_dry_run)
 
     def _find_needle(self, _directory: str, path: str) -> str:
         return path

@@ -42,9 +42,9 @@ def make_set() -> dict[str, t.Any]:
     return {"authorities": {"ca.crt": text}, "certificate": text, "key": secret}
 
 
-def install(windows: Direct, given: dict[str, t.Any], *, check_mode: bool = False) -> bool:
+def install(windows: Direct, given: dict[str, t.Any], *, is_dry_run: bool = False) -> bool:
     supply = Supply(Certificates(given["authorities"], given["certificate"]), given["key"])
-    return certificates.replace(windows.host(check_mode=check_mode), Place(CERTS), supply).is_changed
+    return certificates.replace(windows.host(is_dry_run=is_dry_run), Place(CERTS), supply).is_changed
 
 
 def list_files(windows: Direct) -> list[str]:
@@ -54,7 +54,7 @@ def list_files(windows: Direct) -> list[str]:
 
 def test_a_key_that_others_can_read_is_installed_again(windows: Direct) -> None:
     given = make_set()
-    assert install(windows, given, check_mode=True)
+    assert install(windows, given, is_dry_run=True)
     assert list_files(windows) == []
     assert [install(windows, given), install(windows, given)] == [True, False]
     windows.machine.write("acl", {})

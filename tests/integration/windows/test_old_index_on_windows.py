@@ -49,5 +49,5 @@ def test_the_index_is_set_aside_put_back_and_removed(node: Node, monkeypatch: py
     node.set()
     node.bring("restarted", NEW, upgrade=UPGRADE)
     assert (node.version, read_files(index), read_files(index / "replaced-by-upgrade")) == (NEW, {}, files)
-    assert [old_index.remove_old([INDEX], connect(), check_mode=False) for _run in range(2)] == [True, False]
+    assert [old_index.remove_old([INDEX], connect(), is_dry_run=False) for _run in range(2)] == [True, False]
     assert not (index / "replaced-by-upgrade").exists()

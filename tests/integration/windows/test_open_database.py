@@ -50,7 +50,7 @@ def restart(machine, change="", variables=None, line=""):
     machine.put(by_hand.WATCHDOG_FILE, f"# --config {by_hand.NODE_FILE} {line}".encode())
     registry.write(machine, registry.VARIABLES, variables or {})
     try:
-        return installed.run(Direct(machine).host(check_mode=True), {**TASK, "cluster": {"override": by_hand.NAME}})
+        return installed.run(Direct(machine).host(is_dry_run=True), {**TASK, "cluster": {"override": by_hand.NAME}})
     finally:
         machine.write("registry", {})
         for path, content in files.items():
@@ -113,7 +113,7 @@ def test_a_program_in_another_directory_does_not_leave_the_default_db_behind(
         machine.put(f"{home}\\{program}", b"3.4.0")
     params = {**TASK, "kind": "manager", "version": "3.4.0", "config": f"{by_hand.CONFIG}\\manager.yaml"}
     params |= {"executable": f"{home}\\{software.NAMES[1]}", "redefine": ["all"], "writable": []}
-    service = WindowsService(Direct(machine).host(check_mode=True), make_task(params))
+    service = WindowsService(Direct(machine).host(is_dry_run=True), make_task(params))
     if db:
         assert service.bring_to("restarted", None)["changed"]
     else:

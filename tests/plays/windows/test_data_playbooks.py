@@ -90,7 +90,7 @@ def test_the_ca_and_the_certificates_are_replaced_without_a_restart(site: Site) 
     before, running = [served(machine) for machine in three(site)], pids(site)
     folder = site.folder / "certificates"
     old = folder.rename(site.folder / "old")
-    make_authority(str(folder), "cluster1 anew", check_mode=False)
+    make_authority(str(folder), "cluster1 anew", is_dry_run=False)
     shutil.copy(old / "ca/ca.crt", folder / "ca/old.crt")
     assert "renewed on node1, node2, node3" in site.works("renew_certificates")
     assert [served(machine) for machine in three(site)] == [installed(machine) for machine in three(site)]

@@ -41,7 +41,7 @@ def test_only_a_finished_backup_is_fetched_and_with_the_number_to_keep(
 
 
 def test_a_backup_on_windows_is_fetched_but_has_no_repository(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(windows_host, "WindowsHost", lambda *_given, check_mode: check_mode)
+    monkeypatch.setattr(windows_host, "WindowsHost", lambda *_given, is_dry_run: is_dry_run)
     monkeypatch.setattr(es_backup.ExclusiveAction, "run_on_windows", lambda _action: dict(MADE))
     monkeypatch.setattr(backups, "fetch_backup", fetch := Mock(return_value=tmp_path))
     make_action(es_backup, {}, fetch=str(tmp_path)).run_on_windows()

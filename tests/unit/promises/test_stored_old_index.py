@@ -14,5 +14,5 @@ STORED = Path(__file__).parent / "stored/2.10.0/old-index"
 def test_the_end_of_the_upgrade_removes_it(tmp_path: Path) -> None:
     index = shutil.copytree(STORED, tmp_path / "index")
     assert gate.survey(tmp_path).foreign == []
-    assert old_index.remove_old([str(index)], check_mode=False)
+    assert old_index.remove_old([str(index)], is_dry_run=False)
     assert list(index.iterdir()) == []

@@ -152,7 +152,7 @@ def _refuse_worse(before: dict[str, str], after: dict[str, str]) -> None:
 
 def _find_owner(place: Place, *, check: bool) -> tuple[int, int]:
     """With ``check``, the account need not exist yet."""
-    return accounts.resolve_ids(place.owner, place.group, check_mode=check)
+    return accounts.resolve_ids(place.owner, place.group, is_dry_run=check)
 
 
 def _describe(certificates: Certificates) -> CertificateFacts | None:

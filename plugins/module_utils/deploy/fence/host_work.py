@@ -57,5 +57,5 @@ def deny_addresses(services: t.Sequence[str], provider: str, change: ShutOut, *,
     """Let these services shut out the addresses of replaced hosts. Only systemd can do that."""
     result = Outcome()
     for service in services if systemd.runs(provider) else ():
-        shut_out.apply(service, change, result, check_mode=check)
+        shut_out.apply(service, change, result, is_dry_run=check)
     return Difference(result.changed, result.before, result.after)

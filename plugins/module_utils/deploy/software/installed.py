@@ -253,14 +253,14 @@ def find_superfluous(home: Path, keep: int) -> list[Path]:
     return found
 
 
-def is_removable(home: Path, *, check_mode: bool = False) -> bool:
+def is_removable(home: Path, *, is_dry_run: bool = False) -> bool:
     """Tell whether this collection unpacked the version; raise DistributionError while a process uses it.
 
     In check mode a process may use it: the earlier tasks have only said that they would stop it.
     """
     if _read_checksum(home) is None or _is_operators(home):
         return False
-    gate.refuse_users(str(home), [] if check_mode else find_users(home))
+    gate.refuse_users(str(home), [] if is_dry_run else find_users(home))
     gate.require_no_database(home)
     return True
 

@@ -81,26 +81,26 @@ def run(module: AnsibleModule) -> dict[str, t.Any]:
 
 
 def _run(module: AnsibleModule) -> dict[str, t.Any]:
-    params, is_check = module.params, module.check_mode
+    params, is_dry_run = module.params, module.check_mode
     home = _check_options(params)
-    owner = accounts.resolve_ids(params["owner"], params["group"], check_mode=is_check)
+    owner = accounts.resolve_ids(params["owner"], params["group"], is_dry_run=is_dry_run)
     changes = _Changes(directories=_find_wrong_directories(params, owner), programs=_find_wrong_programs(params))
     before = installed.list_versions(home.parent)
     changes.leftovers = installed.list_leftovers(home.parent)
-    if changes.leftovers and not is_check:
+    if changes.leftovers and not is_dry_run:
         installed.clear(home.parent)
     if not params["remote_src"]:
         changes.needs += [program["dest"] for program in changes.programs]
     if params["state"] != "absent":
         _provide_version(module, home, changes)
     # In check mode the services that earlier tasks would have removed are still there.
-    elif home.exists() and not is_check and (services := installed.find_services(home)):
+    elif home.exists() and not is_dry_run and (services := installed.find_services(home)):
         if not params["keep_shared"]:
             installed.is_removable(home)  # fails if one of them is running
         module.warn(f"{home} stays, because {', '.join(services)} cannot start without it")
-    elif installed.is_removable(home, check_mode=is_check):
+    elif installed.is_removable(home, is_dry_run=is_dry_run):
         changes.removed = [home]
-    if not is_check and not changes.needs:
+    if not is_dry_run and not changes.needs:
         _apply(changes, params, owner)
     return _report(changes, before, home, params["executable"])
 

@@ -31,7 +31,7 @@ def replace(path: Path, content: str, old_indexes: t.Sequence[str], *, check: bo
     First delete what an upgrade has set aside in ``old_indexes``.
     """
     stored = path.read_text("utf-8", "replace") if path.exists() else None
-    has_removed = old_index.remove_old(old_indexes, check_mode=check)
+    has_removed = old_index.remove_old(old_indexes, is_dry_run=check)
     if not check:
         if content:  # also the same again, which renews its age
             atomic.write(path, content.encode(), mode=0o644)

@@ -330,11 +330,11 @@ def check_same_database(latest: str, places: Places) -> Problem | None:
     return Problem(CONTESTED, text, "Nothing was changed", remedies=remedies)
 
 
-def check_exists(name: str, places: Places, *, is_check: bool) -> Problem | None:
+def check_exists(name: str, places: Places, *, is_dry_run: bool) -> Problem | None:
     """Return a problem if the named backup is nowhere. A real run tries to receive it even if it is not listed."""
     if name and (places.find(name) or places.is_stored(name)):
         return None
-    if name and places.can_receive and (places.away is None or name in places.away or not is_check):
+    if name and places.can_receive and (places.away is None or name in places.away or not is_dry_run):
         return None
     looked = [*places.machines, "the controller", *([] if places.away is None else ["eventstore_backup_list"])]
     if places.stored and places.stored.error:

@@ -73,7 +73,7 @@ class Destination:
         self.owner = (like.st_uid, like.st_gid) if like else (os.geteuid(), os.getegid())
         if owner:
             user, _colon, group = owner.partition(":")
-            uid, gid = accounts.resolve_ids(user, group, check_mode=False)
+            uid, gid = accounts.resolve_ids(user, group, is_dry_run=False)
             self.owner = (self.owner[0] if uid < 0 else uid, uid if gid < 0 else gid)
         if os.geteuid() not in (0, self.owner[0]):
             raise ServiceError(f"only root can give the files to {self.describe_owner()}", hint="Add --become")

@@ -26,7 +26,7 @@ class ManagerControl(Control):
         super().__init__(
             running,
             cluster=found.make_peers(request, signal.alarm),
-            check_mode=request.check_mode,
+            is_dry_run=request.is_dry_run,
             enabled=request.enabled,
             is_rehearsal=request.context.is_rehearsal,
             survey=request.make_survey(),
@@ -55,7 +55,7 @@ class ManagerControl(Control):
             self._wait_until_in_sync(result, was_started=False)
 
     def _wait_until_in_sync(self, result: Outcome, *, was_started: bool) -> None:
-        if not self._check_mode:
+        if not self._is_dry_run:
             result.warnings += wait_until_caught_up(
                 self._found.manager.planned,
                 lambda: self._found.find_again().make_peers(self._request),

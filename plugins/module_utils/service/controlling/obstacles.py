@@ -40,7 +40,7 @@ _OTHER_AUTHORITIES = ("TrustedRootCertificateStoreLocation", "TrustedRootCertifi
 
 
 def find(
-    running: ServiceProcesses, *, stops: bool, check_mode: bool, has_files: bool, prepares: bool = False
+    running: ServiceProcesses, *, stops: bool, is_dry_run: bool, has_files: bool, prepares: bool = False
 ) -> list[str]:
     """Report all obstacles.
 
@@ -50,8 +50,8 @@ def find(
     definition = running.definition
     if running.effective:
         readiness.make_contact(running.effective)  # which refuses a port of 0
-    problems = running.provider.obstacles(check_mode=check_mode)
-    problems += _check_program(definition, check_mode=check_mode)
+    problems = running.provider.obstacles(is_dry_run=is_dry_run)
+    problems += _check_program(definition, is_dry_run=is_dry_run)
     # What is not stopped before is in the way, but for nodes that outlived a manager: the next one adopts them.
     is_manager = definition.kind == Kind.MANAGER
     own = {pid for pid in running.pids() if stops or (is_manager and not process_tree.is_manager(pid))}
@@ -144,14 +144,14 @@ def _check_certificates(account: Account, effective: Effective) -> t.Iterator[st
         yield from itertools.islice(denied, 1)  # a closed folder can have hundreds of files
 
 
-def _check_program(definition: Definition, *, check_mode: bool) -> list[str]:
+def _check_program(definition: Definition, *, is_dry_run: bool) -> list[str]:
     """Report an executable that cannot be run."""
     program = Path(definition.program)
     if not program.is_absolute():
         return [f"the executable {program} is not an absolute path"]
     if not program.is_file():  # in check mode, an earlier task may bring it
         advice = f"; {_COPY_MANAGER}" if program.suffix == ".pyz" else ""
-        return [] if check_mode else [f"the executable {program} does not exist{advice}"]
+        return [] if is_dry_run else [f"the executable {program} does not exist{advice}"]
     if definition.program == definition.argv[0] and not os.access(program, os.X_OK):
         return [f"the executable {program} is not executable ({Shell('', f'chmod 0755 {program}')})"]
     return []

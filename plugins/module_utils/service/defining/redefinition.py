@@ -173,7 +173,7 @@ def _list_denied(server: _Server) -> list[str]:
 
 def _find_ids(start: Start) -> tuple[int, int]:
     """Return the uid and gid of the process; those of root for an account that does not exist yet."""
-    uid, gid = accounts.resolve_ids(start.user, start.group, check_mode=True)
+    uid, gid = accounts.resolve_ids(start.user, start.group, is_dry_run=True)
     return max(uid, 0), max(gid, 0)
 
 

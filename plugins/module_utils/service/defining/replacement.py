@@ -47,18 +47,18 @@ class OthersProvider(systemd.UnitProvider):
         super().__init__(definition)
         self._bar = self._drop_in.with_name(foreign_services.BARRED)
 
-    def obstacles(self, *, check_mode: bool) -> list[str]:  # noqa: ARG002
+    def obstacles(self, *, is_dry_run: bool) -> list[str]:  # noqa: ARG002
         return [] if self._is_there() else [f"there is no {self._id}: its package was removed"]
 
     def _is_there(self) -> bool:
         return self._state["LoadState"] in ("loaded", "masked")
 
-    def install(self, result: Outcome, *, enabled: bool | None, check_mode: bool, **_more: object) -> None:
+    def install(self, result: Outcome, *, enabled: bool | None, is_dry_run: bool, **_more: object) -> None:
         can_start = self._state["LoadState"] != "masked" and not self._bar.exists()
         if not self._is_there() or can_start == enabled:
             return
         result.change(f"{self._id} can be started", f"{not enabled}\n", f"{bool(enabled)}\n")
-        if check_mode:
+        if is_dry_run:
             return
         if enabled:
             if self._bar.exists():
@@ -163,7 +163,7 @@ class Replacement(Change):
         result.change(f"{self._start} runs the node", "True\n", "False\n")
 
     def begin(self, result: Outcome, permitted: Permission) -> None:
-        if self._check_mode:  # only for the diff of the unit
+        if self._is_dry_run:  # only for the diff of the unit
             self.install(result, present=True, enabled=self._enabled)
         super().begin(result, permitted)
 

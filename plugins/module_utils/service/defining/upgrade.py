@@ -67,7 +67,7 @@ class Change(Control):
 
     def begin(self, result: Outcome, permitted: Permission) -> None:
         """Start the new service. If that fails, roll back or leave it stopped, and raise ServiceError."""
-        if self._check_mode:
+        if self._is_dry_run:
             return
         before = self.before and replace(self.before, size=None)
         try:

@@ -111,7 +111,7 @@ class ProcessProvider(Provider):
             if unit
         ]
 
-    def obstacles(self, *, check_mode: bool) -> list[str]:
+    def obstacles(self, *, is_dry_run: bool) -> list[str]:
         user, group = self._definition.user, self._definition.group
         if os.geteuid() != 0:
             own = (accounts.get_user_name(os.geteuid()), accounts.get_group_name(os.getegid()))
@@ -120,16 +120,16 @@ class ProcessProvider(Provider):
                 for what, asked, mine in zip(("user", "group"), (user, group), own)
                 if asked not in (None, mine)
             ]
-        if check_mode:  # an earlier task may make them
+        if is_dry_run:  # an earlier task may make them
             return []
         wanted = (("user", user, pwd.getpwnam), ("group", group, grp.getgrnam))
         absent = [f"{what} {name}" for what, name, look_up in wanted if name and not _exists(look_up, name)]
         return [f"{account} does not exist on this host" for account in absent]
 
-    def install(self, result: Outcome, *, present: bool | None, check_mode: bool, **_more: object) -> None:
+    def install(self, result: Outcome, *, present: bool | None, is_dry_run: bool, **_more: object) -> None:
         if present is False and self._pid_file.exists():
             result.change(str(self._pid_file), "exists\n", "")
-            if not check_mode:
+            if not is_dry_run:
                 self._pid_file.unlink(missing_ok=True)
 
     def status(self) -> str:

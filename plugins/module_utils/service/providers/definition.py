@@ -135,10 +135,10 @@ class Provider(t.Protocol):
         """Report the processes of the service that another provider runs."""
         return []
 
-    def obstacles(self, *, check_mode: bool) -> list[str]:
+    def obstacles(self, *, is_dry_run: bool) -> list[str]:
         """Report why the service could not start; in check mode, leave out what an earlier task may make."""
 
-    def install(self, result: Outcome, *, present: bool | None, enabled: bool | None, check_mode: bool) -> None:
+    def install(self, result: Outcome, *, present: bool | None, enabled: bool | None, is_dry_run: bool) -> None:
         """Install or remove the service, enable or disable it, and add that to the diff; None changes nothing.
 
         The diff has no secrets.

@@ -36,7 +36,7 @@ def read(service: str) -> list[str]:
     return [address for name, _equals, value in lines if name == _DIRECTIVE for address in value.split()]
 
 
-def apply(service: str, change: ShutOut, result: Outcome, *, check_mode: bool) -> None:
+def apply(service: str, change: ShutOut, result: Outcome, *, is_dry_run: bool) -> None:
     """ShutOut the addresses without a restart. The unit need not exist yet."""
     path, unit, before = _locate(service), f"{service}.service", read(service)
     admitted = names.resolve_hosts(change["admit"], _RESOLVE_S).values()
@@ -47,7 +47,7 @@ def apply(service: str, change: ShutOut, result: Outcome, *, check_mode: bool) -
         hint = "The unit was not changed. Correct it or its drop-ins"
         raise ServiceError(faults[0], where=service, hint=hint, codes=["cannot-start"])
     result.change(str(path), _render(before), _render(after))
-    if check_mode:
+    if is_dry_run:
         return
     if after:
         path.parent.mkdir(exist_ok=True)

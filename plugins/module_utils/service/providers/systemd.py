@@ -218,16 +218,16 @@ class UnitProvider(Provider):
         self._of_package = self._belongs_to_others()
         self.unit: str | None = str(self._drop_in if self._of_package else self._own_unit)
 
-    def obstacles(self, *, check_mode: bool) -> list[str]:  # noqa: ARG002 -- for subclasses
+    def obstacles(self, *, is_dry_run: bool) -> list[str]:  # noqa: ARG002 -- for subclasses
         if self._state["LoadState"] == "masked":
             return [f"{self._id} is masked ({Shell('', f'systemctl unmask {self._id}')})"]
         return self._verify()
 
-    def install(self, result: Outcome, *, present: bool | None, enabled: bool | None, check_mode: bool) -> None:
+    def install(self, result: Outcome, *, present: bool | None, enabled: bool | None, is_dry_run: bool) -> None:
         is_other = self._note_boot_change(result, enabled)
-        if is_other and (present or not check_mode):  # systemctl enable and disable reload, too
+        if is_other and (present or not is_dry_run):  # systemctl enable and disable reload, too
             self._refuse_invalid()
-        if check_mode:
+        if is_dry_run:
             return
         if self._definition.daemon_reload or self._state["NeedDaemonReload"] == "yes":
             faults = self._verify() if self.pid() else []

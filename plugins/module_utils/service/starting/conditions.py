@@ -132,7 +132,7 @@ class StartContext:
     hold_arguments: t.Mapping[str, str] = field(default_factory=dict)
     release_hold: bool = False
     start_empty: bool = False
-    is_check: bool = False
+    is_dry_run: bool = False
     survey: Survey | None = None
 
     @property
@@ -288,7 +288,7 @@ def _is_held_by_no_other(case: StartContext) -> Problems:
 
 def _can_run(case: StartContext) -> Problems:
     # A migration checks this in a dry run. Its real stop must also hold nodes that keep failing to start.
-    is_for_good = case.occasion is StartReason.HOLD and case.operation.traits.is_migration and not case.is_check
+    is_for_good = case.occasion is StartReason.HOLD and case.operation.traits.is_migration and not case.is_dry_run
     if case.obstacles and not is_for_good:
         yield Problem("cannot-start", "; ".join(dict.fromkeys(case.obstacles)), "Nothing was changed")
 
@@ -524,14 +524,14 @@ def _check_survey(survey: Survey, empty: str) -> Problem | None:
 
 def _cannot_outvote_the_others(case: StartContext, sweep: Sweep) -> Problems:
     problem = _check_new_nodes(case)
-    if problem and not (case.is_check and expects_quorum(case)):
+    if problem and not (case.is_dry_run and expects_quorum(case)):
         others = stopping.StopContext([sweep.view], _name_stop(case, list_new_voters(case)), sweep.sizes)
         if others.cluster.master not in others.staying or len(others.staying) < others.needed:
             yield problem if case.survey else replace(problem, hint=f"{problem.hint} (es_service: cluster.new)")
 
 
 def _can_be_refilled(case: StartContext, sweep: Sweep) -> Problems:
-    if list_discarding(case) and not (case.is_check and expects_quorum(case)):
+    if list_discarding(case) and not (case.is_dry_run and expects_quorum(case)):
         yield from filter(None, [check_refill(case, sweep.view)])
 
 

@@ -17,7 +17,7 @@ if t.TYPE_CHECKING:
     from .peers import ClusterClient
 
 
-def prepare(peers: ClusterClient, stop: conditions.Stop, *, is_check: bool) -> dict[str, t.Any]:
+def prepare(peers: ClusterClient, stop: conditions.Stop, *, is_dry_run: bool) -> dict[str, t.Any]:
     """Check the subscriptions and move the leader, as ``peers.as_node`` asks. Return a report for the controller.
 
     Raise ServiceError if the stop would make a subscription skip events.
@@ -43,7 +43,7 @@ def prepare(peers: ClusterClient, stop: conditions.Stop, *, is_check: bool) -> d
         is_exempt=given.is_exempt,
         wait_s=peers.wait_s,
         whole=peers.whole,
-        is_check=is_check,
+        is_dry_run=is_dry_run,
         maintenance=peers.maintenance,
     )
 

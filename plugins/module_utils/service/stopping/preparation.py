@@ -116,12 +116,12 @@ class PlannedStop(t.NamedTuple):
     is_exempt: bool
     wait_s: float
     whole: bool
-    is_check: bool
+    is_dry_run: bool
     maintenance: bool = False
 
     def await_turn(self, look: Look) -> handover.Switchover:
         """Wait until the stop would be permitted, and return the switchover that it needs."""
-        wait_s = 0.0 if self.is_forced or self.is_check else self.wait_s
+        wait_s = 0.0 if self.is_forced or self.is_dry_run else self.wait_s
         return handover.await_switchover(
             look, self.host, self.leaving, wait_s=wait_s, whole=self.whole, maintenance=self.maintenance
         )
@@ -158,7 +158,7 @@ def prepare(
         warnings = []
     else:
         warnings = decide(protect)
-    if stop.is_check or not (turn.successors or turn.refusal):
+    if stop.is_dry_run or not (turn.successors or turn.refusal):
         return HandedOver(warnings)
     leader = t.cast("ServerView", turn.cluster.master)
 

@@ -61,9 +61,9 @@ def _is_made_by_systemd(start: Start, path: str) -> bool:
 def _find_missing_accounts(start: Start, provided: t.Container[str | None]) -> t.Iterator[str]:
     if "DynamicUser" in start.directives:
         return
-    found = [("user", start.user, accounts.resolve_ids(start.user, None, check_mode=True)[0])]
+    found = [("user", start.user, accounts.resolve_ids(start.user, None, is_dry_run=True)[0])]
     for group in (start.group, *_list_words(start, "SupplementaryGroups")):
-        _uid, gid = accounts.resolve_ids(None, group, check_mode=True)
+        _uid, gid = accounts.resolve_ids(None, group, is_dry_run=True)
         found.append(("group", group, gid))
     for what, name, number in found:
         if number == accounts.NOT_YET_MADE and name not in provided and UNKNOWN not in str(name):

@@ -154,7 +154,7 @@ def test_an_index_that_a_process_has_open_stays(index: Path) -> None:
 def test_a_link_in_place_of_the_subdirectory_does_not_lose_other_files(index: Path, tmp_path: Path) -> None:
     write_files(tmp_path / "other", NEW)
     (index / ASIDE).symlink_to(tmp_path / "other")
-    assert not old_index.remove_old([str(index)], check_mode=False)
+    assert not old_index.remove_old([str(index)], is_dry_run=False)
     assert "new start" not in change(index, "3.4.0", "3.9.4")
     assert (read_files(tmp_path / "other"), read_files(index)) == (NEW, OLD)
 
@@ -226,7 +226,7 @@ def test_a_copy_that_the_operator_has_made_before_the_upgrade_stays(index: Path)
     for copy in copies:
         write_files(copy, OLD)
     change(index, "3.4.0", "3.9.4")
-    old_index.remove_old([str(index)], check_mode=False)
+    old_index.remove_old([str(index)], is_dry_run=False)
     gate.remove_database(index.parent)
     assert list(map(read_files, copies)) == [OLD, OLD]
 
@@ -256,11 +256,11 @@ def mark(index: Path, version: str) -> None:
     history_marker.record("", str(index.parent), history_marker.make_mark("original", version))
 
 
-def start(index: Path, version: str, *, check_mode: bool = False) -> Outcome:
+def start(index: Path, version: str, *, is_dry_run: bool = False) -> Outcome:
     """Start a node without an upgrade, as far as the point at which its process would begin."""
     running = Mock(effective=None, places=lambda: [make_place(index)])
     running.options.version, running.definition.is_foreign = version, False
-    control, result = Control(running, check_mode=check_mode), Outcome()
+    control, result = Control(running, is_dry_run=is_dry_run), Outcome()
     vars(control).update(_let_in=Mock(side_effect=InterruptedError))
     with pytest.raises(InterruptedError):
         control.start(result)
@@ -273,7 +273,7 @@ def start(index: Path, version: str, *, check_mode: bool = False) -> Outcome:
 )
 def test_a_start_on_the_data_of_another_version_needs_no_upgrade_for_that(index, last, version, is_kept) -> None:
     mark(index, last)
-    assert (len(start(index, version, check_mode=True).warnings), read_files(index)) == (not is_kept, OLD)
+    assert (len(start(index, version, is_dry_run=True).warnings), read_files(index)) == (not is_kept, OLD)
     assert len(start(index, version).warnings) == (not is_kept)
     assert (read_files(index), read_files(index / ASIDE)) == ((OLD, {}) if is_kept else ({}, OLD))
 

@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.states 
 def test_the_module_gets_what_the_action_has_sent() -> None:
     sent = TaskContext(redefine=[Part.VERSION], step=Step.REHEARSE, as_node=AsNode("es1"), data={"es1/db": True})
     request = ServiceOptions.parse(json.loads(json.dumps(sent.add_to({"name": "es", "state": "stopped"}))))
-    assert (request.context, request.check_mode, request.host) == (sent, True, "es1")
+    assert (request.context, request.is_dry_run, request.host) == (sent, True, "es1")
     assert request.state is State.STOPPED
     assert request.kind is Kind.OMITTED
 

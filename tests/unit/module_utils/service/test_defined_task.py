@@ -18,10 +18,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.stoppin
 from tests.doubles.gossip.clusters import ask
 
 
-def make_stop_request(*, check_mode: bool = False) -> MagicMock:
+def make_stop_request(*, is_dry_run: bool = False) -> MagicMock:
     """Return the request with which move_data stops a node that was down."""
     held = {"operation": Operation.of_playbook("move_data"), "context": TaskContext()}
-    return MagicMock(state="stopped", check_mode=check_mode, timeout=0, replaces=None, **held)
+    return MagicMock(state="stopped", is_dry_run=is_dry_run, timeout=0, replaces=None, **held)
 
 
 def find_stopped_nodes(monkeypatch: pytest.MonkeyPatch, request: MagicMock, *seen: Stop) -> Stop:
@@ -46,7 +46,7 @@ def test_a_node_that_keeps_exiting_is_stopped_although_its_next_start_follows(mo
 
 
 @pytest.mark.parametrize(
-    ("state", "hold", "maintenance", "check_mode"),
+    ("state", "hold", "maintenance", "is_dry_run"),
     [
         ("stopped", "move_data", True, False),  # an ordinary turn, whose node is not expected to exit
         ("stopped", "move_data", False, True),
@@ -55,9 +55,9 @@ def test_a_node_that_keeps_exiting_is_stopped_although_its_next_start_follows(mo
     ],
 )
 def test_no_other_task_waits_for_the_exit(
-    monkeypatch: pytest.MonkeyPatch, state: str, hold: str, maintenance: bool, check_mode: bool
+    monkeypatch: pytest.MonkeyPatch, state: str, hold: str, maintenance: bool, is_dry_run: bool
 ) -> None:
-    request = make_stop_request(check_mode=check_mode)
+    request = make_stop_request(is_dry_run=is_dry_run)
     request.configure_mock(
         state=state,
         timeout=60,

@@ -376,12 +376,12 @@ def test_started_waits_until_the_node_has_caught_up_unless_a_repair_may_be_pendi
     assert wait.call_count == 2
 
 
-@pytest.mark.parametrize(("how", "is_check"), [({"check": True}, True), ({"step": Step.REHEARSE}, True), ({}, False)])
-def test_a_dry_run_does_not_move_the_leader(host: Host, how: dict[str, t.Any], is_check: bool) -> None:
+@pytest.mark.parametrize(("how", "is_dry_run"), [({"check": True}, True), ({"step": Step.REHEARSE}, True), ({}, False)])
+def test_a_dry_run_does_not_move_the_leader(host: Host, how: dict[str, t.Any], is_dry_run: bool) -> None:
     host.join_cluster()
     host.patch(control.as_node, "prepare", prepare := MagicMock(return_value={}))
     host.run(**how)
-    assert prepare.call_args.kwargs == {"is_check": is_check}
+    assert prepare.call_args.kwargs == {"is_dry_run": is_dry_run}
 
 
 def test_a_node_with_the_kontrol_plane_is_stopped_only_on_request(host: Host) -> None:

@@ -164,7 +164,7 @@ class Host:
         told = {option.name.lower(): "" for option in option_set("database", running)} | {"clustersize": "1"}
         self._patch(discovery, "ask_node", lambda *_given: discovery.Answers(self._address, True, running, told))
         request = ServiceOptions(
-            "node", state="restarted", version=version, context=TaskContext(step=states.Step.REHEARSE), check_mode=True
+            "node", state="restarted", version=version, context=TaskContext(step=states.Step.REHEARSE), is_dry_run=True
         )
         task = installed_task.Task(request, SimpleNamespace(hide=list, warn=print))
         return task.make_control().bring_to("restarted")

@@ -42,7 +42,7 @@ def test_five_winrm_shells_stay_below_the_quota_of_their_user() -> None:
     closed_at = [0]
     action.connection.close = lambda: closed_at.append(action.starts)
     for _command in range(700):
-        WindowsHost(action, "win1", check_mode=False).run("whoami.exe")
+        WindowsHost(action, "win1", is_dry_run=False).run("whoami.exe")
         assert 5 * (action.starts - closed_at[-1]) < 1500
 
 

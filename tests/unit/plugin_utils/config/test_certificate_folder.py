@@ -42,7 +42,7 @@ def _reuse_keys() -> t.Iterator[None]:
 @pytest.fixture(scope="module")
 def root(tmp_path_factory) -> Path:
     folder = tmp_path_factory.mktemp("certificates")
-    make_authority(str(folder), "orders", check_mode=False)
+    make_authority(str(folder), "orders", is_dry_run=False)
     return folder
 
 
@@ -179,7 +179,7 @@ def controller(tmp_path: Path) -> Controller:
 
 def test_a_complete_ca_is_never_replaced(controller: Controller) -> None:
     before = read_files(controller.root / "ca")
-    assert not make_authority(str(controller.root), "orders", check_mode=False)["changed"]
+    assert not make_authority(str(controller.root), "orders", is_dry_run=False)["changed"]
     assert read_files(controller.root / "ca") == before
 
 
@@ -188,9 +188,9 @@ def test_a_new_ca_keeps_what_is_there_of_the_former_one(controller: Controller, 
     folder = controller.root / "ca"
     (folder / missing).unlink()
     before = read_files(folder)
-    assert make_authority(str(controller.root), "orders", check_mode=True)["changed"]
+    assert make_authority(str(controller.root), "orders", is_dry_run=True)["changed"]
     assert read_files(folder) == before
-    said = make_authority(str(controller.root), "orders", check_mode=False)["msg"]
+    said = make_authority(str(controller.root), "orders", is_dry_run=False)["msg"]
     assert ("All clients must trust" in said) == (present == "ca.crt")
     assert [path.read_bytes() for path in folder.glob(f"2*{Path(present).suffix}")] == [before[present]]
     assert (folder / "ca.key").stat().st_mode & 0o777 == 0o600

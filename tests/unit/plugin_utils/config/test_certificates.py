@@ -247,7 +247,7 @@ def test_a_signature_that_openssl_does_not_find_is_told_before() -> None:
 
 def test_a_long_name_of_a_cluster_fits_into_that_of_its_authority(tmp_path) -> None:
     for name in ("orders", "o" * 80):
-        make_authority(str(tmp_path / name), name, check_mode=False)
+        make_authority(str(tmp_path / name), name, is_dry_run=False)
         (found,) = certificates.certificates((tmp_path / name / "ca/ca.crt").read_bytes())
         assert f"CN={name[:52]} CA " in found.subject.rfc4514_string()
 

@@ -62,7 +62,7 @@ def write_company_ca() -> certificates.Pair:
 
 
 def test_both_clusters_are_warned_and_the_owner_keeps_its_ca() -> None:
-    make_authority("certificates", "orders", check_mode=False)
+    make_authority("certificates", "orders", is_dry_run=False)
     for host, other in (("orders", "staging"), ("staging", "orders")):
         said = check(host, make_inventory())
         assert said.startswith(f"authority-shared: {host} shares this CA")
@@ -71,7 +71,7 @@ def test_both_clusters_are_warned_and_the_owner_keeps_its_ca() -> None:
 
 
 def test_the_name_of_the_ca_reveals_a_cluster_of_another_inventory() -> None:
-    make_authority("certificates", "orders", check_mode=False)
+    make_authority("certificates", "orders", is_dry_run=False)
     inventory = make_inventory()
     assert "with orders" in check("staging", {"staging": inventory["staging"]})
     assert check("orders", {"orders": inventory["orders"]}) == ""
@@ -79,7 +79,7 @@ def test_the_name_of_the_ca_reveals_a_cluster_of_another_inventory() -> None:
 
 
 def test_a_long_name_is_not_taken_for_another_cluster() -> None:
-    make_authority("certificates", "s" * 60, check_mode=False)
+    make_authority("certificates", "s" * 60, is_dry_run=False)
     assert check("staging", {"staging": make_inventory(eventstore_cluster_name="s" * 60)["staging"]}) == ""
 
 
@@ -111,16 +111,16 @@ def test_supplied_certificates_are_compared_by_their_common_names(name: str, is_
     ],
 )
 def test_a_cluster_without_such_certificates_is_no_danger(of_staging: dict[str, object]) -> None:
-    make_authority("certificates", "orders", check_mode=False)
+    make_authority("certificates", "orders", is_dry_run=False)
     assert check("orders", make_inventory(**of_staging)) == ""
 
 
 def test_the_advice_ends_the_warning_for_both_clusters() -> None:
-    make_authority("certificates", "orders", check_mode=False)
+    make_authority("certificates", "orders", is_dry_run=False)
     setting, copy = re.findall(r"`([^`]+)`", check("staging", make_inventory()))[:2]
     inventory = make_inventory(**yaml.safe_load(setting))
     subprocess.run(["/bin/sh", "-c", copy], check=True)
-    assert make_authority("certificates/staging", "staging", check_mode=False)["changed"]
+    assert make_authority("certificates/staging", "staging", is_dry_run=False)["changed"]
     assert check("staging", inventory) == ""
     assert "with staging" in check("orders", inventory)
     Path("certificates/staging/ca/shared.crt").unlink()
@@ -129,7 +129,7 @@ def test_the_advice_ends_the_warning_for_both_clusters() -> None:
 
 @pytest.mark.parametrize("step", [steps.check, steps.examine])
 def test_the_task_warns_although_it_signs_nothing(step, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    make_authority("certificates", "orders", check_mode=False)
+    make_authority("certificates", "orders", is_dry_run=False)
     monkeypatch.setattr("ansible.constants.DEFAULT_LOCAL_TMP", str(tmp_path))
     monkeypatch.setattr(steps.node_certificates.fences, "find_fence", lambda _action: None)
     monkeypatch.setattr(steps.node_certificates, "examine", lambda _action: None)
@@ -151,6 +151,6 @@ def test_each_wrapper_of_the_example_plans_one_cluster_with_a_ca_of_its_own(tmp_
         (play,) = yaml.safe_load((EXAMPLE / f"deploy_{name}.yml").read_text())
         made = es_plan(inventory.get_groups_dict()[play["vars"]["eventstore_inventory_group"]], hostvars)
         assert made["problems"] == []
-        assert make_authority(made["tls"]["ca"].removesuffix("/ca"), made["cluster_name"], check_mode=False)["changed"]
+        assert make_authority(made["tls"]["ca"].removesuffix("/ca"), made["cluster_name"], is_dry_run=False)["changed"]
         plans.append(made)
     assert [CHECK(made, hostvars) for made in plans] == [[], []]

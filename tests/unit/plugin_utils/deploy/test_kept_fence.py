@@ -56,17 +56,17 @@ def test_the_fence_that_was_seen_applies_until_promote_decides_on_another(monkey
 def test_hosts_that_cannot_fail_over_are_not_asked_for_a_fence() -> None:
     old, windows = make_action({"es2": INSIDE}, version="5.0.11"), make_action({}, platform="windows")
     assert fence.find_fence(old) is None
-    assert [fence.require_fence(action, check_mode=False) for action in (old, windows)] == [None, None]
+    assert [fence.require_fence(action, is_dry_run=False) for action in (old, windows)] == [None, None]
 
 
-@pytest.mark.parametrize(("check_mode", "owner"), [(True, ""), (False, "me")])
+@pytest.mark.parametrize(("is_dry_run", "owner"), [(True, ""), (False, "me")])
 def test_promote_fences_an_old_node_that_it_holds_or_would_hold(
-    monkeypatch: pytest.MonkeyPatch, check_mode: bool, owner: str
+    monkeypatch: pytest.MonkeyPatch, is_dry_run: bool, owner: str
 ) -> None:
     monkeypatch.setattr(fence, "find_hold_owner", {"es1": owner}.get)
     notes.keep(fence.DECISION, PROMOTING)
     action = make_action({}, preflight_look=OUTSIDE)
-    assert fence.require_fence(action, check_mode=check_mode) == FENCE
+    assert fence.require_fence(action, is_dry_run=is_dry_run) == FENCE
 
 
 @pytest.mark.parametrize(
@@ -79,11 +79,11 @@ def test_no_other_node_crosses_the_fence_in_either_direction(
         notes.keep(fence.DECISION, decision)
     monkeypatch.setattr(fence, "find_hold_owner", {"es1": owner}.get)
     with pytest.raises(TaskFailure, match="outside-fence"):
-        fence.require_fence(make_action({"es2": INSIDE}, preflight_look=look), check_mode=False)
+        fence.require_fence(make_action({"es2": INSIDE}, preflight_look=look), is_dry_run=False)
 
 
 def test_a_cluster_that_never_failed_over_gets_no_fence() -> None:
-    assert fence.require_fence(make_action({"es2": OUTSIDE}, preflight_look=OUTSIDE), check_mode=False) is None
+    assert fence.require_fence(make_action({"es2": OUTSIDE}, preflight_look=OUTSIDE), is_dry_run=False) is None
 
 
 @pytest.mark.parametrize("failure", ["failed", "unreachable"])
@@ -91,4 +91,4 @@ def test_a_record_that_cannot_be_read_is_not_taken_for_no_fence(monkeypatch: pyt
     action = make_action({})
     monkeypatch.setattr(host_calls, "call", Mock(side_effect=ModuleFailed({failure: True, "msg": "no answer"})))
     with pytest.raises(TaskFailure, match="no answer"):
-        fence.require_fence(action, check_mode=False)
+        fence.require_fence(action, is_dry_run=False)

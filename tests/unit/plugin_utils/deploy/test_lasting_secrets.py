@@ -93,13 +93,13 @@ def test_a_run_without_the_vault_goes_on(kind: Variables) -> None:
 
 def test_no_ca_is_created_in_the_collection(root: Path) -> None:
     with pytest.raises(ConfigError, match="inside the collection"):
-        make_authority(str(root / "playbooks/certificates"), "orders", check_mode=False)
+        make_authority(str(root / "playbooks/certificates"), "orders", is_dry_run=False)
     assert list((root / "playbooks").iterdir()) == []
 
 
 def test_the_key_of_a_new_ca_is_private_and_git_ignores_it(tmp_path: Path) -> None:
     project = tmp_path / "project"
-    make_authority(str(project), "orders", check_mode=False)
+    make_authority(str(project), "orders", is_dry_run=False)
     subprocess.run([GIT, "init", "--quiet", project], check=True)
     seen = subprocess.check_output([GIT, "ls-files", "--others", "--exclude-standard"], cwd=project, text=True)
     assert seen.split() == ["ca/.gitignore", "ca/ca.crt"]

@@ -96,13 +96,13 @@ def read_commands(text: str, typed: list[str]) -> t.Sequence[Command]:
     return advice.commands
 
 
-@pytest.mark.parametrize("check_mode", [False, True])
+@pytest.mark.parametrize("is_dry_run", [False, True])
 @pytest.mark.parametrize("lost", [[], ["es2"]])
-def test_a_restore_with_a_limit_is_not_told_to_stop_the_nodes_that_it_needs(check_mode: bool, lost: list[str]) -> None:
+def test_a_restore_with_a_limit_is_not_told_to_stop_the_nodes_that_it_needs(is_dry_run: bool, lost: list[str]) -> None:
     gossip: t.Any = {"members": [{"name": "es1/database", "es_version": NEW}]}
     problems = all_machines.check_running_versions(gossip, PLAN)
     planned = {**PLAN, "hosts": {"es1": {}, "es2": {}}, "lost": lost}
-    task = make_task({"ansible_play_hosts_all": ["es1"], "preflight_plan": planned}, check=check_mode)
+    task = make_task({"ansible_play_hosts_all": ["es1"], "preflight_plan": planned}, check=is_dry_run)
     is_unchanged = _require_stop(task, problems, gossip) == problems
     assert is_unchanged is not bool(lost)
 

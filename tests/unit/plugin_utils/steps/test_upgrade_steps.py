@@ -492,7 +492,7 @@ def test_the_mark_names_the_versions_until_it_is_removed(play: Play) -> None:
 
 def make_windows_host(stored: str, *, check: bool = False, age_s: int = 0) -> Mock:
     written = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(time.time() - age_s))
-    host = Mock(check_mode=check)
+    host = Mock(is_dry_run=check)
     host.look.return_value = File(written, stored.encode()) if stored else None
     return host
 

@@ -40,8 +40,8 @@ class MemoryHost(WindowsHost):
     plan: t.Any = None
     _transport = "memory"
 
-    def __init__(self, files: t.Mapping[str, bytes] | None = None, *, check_mode: bool = False) -> None:
-        super().__init__(t.cast("t.Any", self), "win1", check_mode)
+    def __init__(self, files: t.Mapping[str, bytes] | None = None, *, is_dry_run: bool = False) -> None:
+        super().__init__(t.cast("t.Any", self), "win1", is_dry_run)
         self.files: dict[str, bytes] = {}
         self.directories = {"c:\\", "d:\\"}
         self.junctions: dict[str, str] = {}

@@ -120,13 +120,13 @@ class Scripted(WithoutTask):
     has tests of its own (``ahead``).
     """
 
-    def __init__(self, *steps: Step, check_mode: bool = False, transport: str = "winrm", ahead: bool = False) -> None:
+    def __init__(self, *steps: Step, is_dry_run: bool = False, transport: str = "winrm", ahead: bool = False) -> None:
         self._steps = list(steps)
         self._came: set[str] = set()
         self.starts = 0
         self._connection = types.SimpleNamespace(transport=transport, close=lambda: None)
         self._play_context = types.SimpleNamespace(remote_addr="192.168.1.11")
-        self.host = WindowsHost(t.cast("t.Any", self), "win1", check_mode)
+        self.host = WindowsHost(t.cast("t.Any", self), "win1", is_dry_run)
         if not ahead:
             self.host.prefetch = lambda *_parts: None  # type: ignore[method-assign]
             self.host.run_ahead = lambda *_parts: None  # type: ignore[method-assign,assignment]

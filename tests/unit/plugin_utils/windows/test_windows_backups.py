@@ -60,7 +60,7 @@ def test_a_dry_run_of_a_backup_stays_one(monkeypatch: pytest.MonkeyPatch) -> Non
 
     monkeypatch.setattr(node_backup, "run", run)
     params = {"data": "d:\\db", "index": None, "path": PATH, "cluster": {"name": "orders"}}
-    result = backups.make_backup(MemoryHost(check_mode=True), params)
+    result = backups.make_backup(MemoryHost(is_dry_run=True), params)
     assert result == {"check": True, "directory": THERE, "warnings": ["d:\\db\\index"]}
 
 
@@ -82,10 +82,10 @@ def test_the_database_of_a_backup_of_release_2_0_is_read_from_its_first_chunk(ba
         assert backups.WindowsStore.open(mirror, PATH, "orders").all()[0].database == database != ""
 
 
-@pytest.mark.parametrize(("check_mode", "noted"), [(False, b"db/a\ndb/b\n"), (True, b"db/a\n")])
-def test_damage_is_added_to_what_was_known(check_mode: bool, noted: bytes) -> None:
+@pytest.mark.parametrize(("is_dry_run", "noted"), [(False, b"db/a\ndb/b\n"), (True, b"db/a\n")])
+def test_damage_is_added_to_what_was_known(is_dry_run: bool, noted: bytes) -> None:
     note = f"{STORE}\\.notes\\{NAME}.failed"
-    host = MemoryHost({note: b"db/a\n"}, check_mode=check_mode)
+    host = MemoryHost({note: b"db/a\n"}, is_dry_run=is_dry_run)
     with open_mirror(host) as mirror:
         backups.WindowsSource(mirror).note_damage(THERE, "db/b")
     assert host.files == {note: noted}

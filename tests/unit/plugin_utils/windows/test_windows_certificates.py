@@ -80,10 +80,10 @@ def examine(host: MemoryHost) -> placement.Examination:
     ids=["first", "leftovers", "no key", "killed between the renames"],
 )
 def test_only_the_new_set_remains_and_a_dry_run_changes_nothing(before: dict[str, bytes]) -> None:
-    host = MemoryHost(before, check_mode=True)
+    host = MemoryHost(before, is_dry_run=True)
     assert replace(host)
     assert host.files == before
-    host.check_mode = False
+    host.is_dry_run = False
     assert replace(host)
     assert (host.files, host.list_names("c:\\es")) == (make_set(CERTS, b"new"), ["certs"])
     assert any(path.startswith(FRESH) for path in host.changed) is (f"{FRESH}\\node.key" not in before)
@@ -145,10 +145,10 @@ def test_keys_stay_in_memory_where_the_controller_allows_it(monkeypatch: pytest.
             assert len(os.listdir(tmp_path)) == mirrors
 
 
-@pytest.mark.parametrize("check_mode", [False, True])
-def test_a_key_in_a_subdirectory_is_not_removed(check_mode: bool) -> None:
+@pytest.mark.parametrize("is_dry_run", [False, True])
+def test_a_key_in_a_subdirectory_is_not_removed(is_dry_run: bool) -> None:
     key = {f"{CERTS}\\ca\\old\\private\\ca.pem": b"-----BEGIN PRIVATE KEY-----"}
-    host = MemoryHost({**make_set(CERTS, b"old"), **key}, check_mode=check_mode)
+    host = MemoryHost({**make_set(CERTS, b"old"), **key}, is_dry_run=is_dry_run)
     with pytest.raises(ConfigError, match=r"ca\.pem, which would be removed"):
         replace(host)
     assert not host.changed
@@ -164,12 +164,12 @@ def test_no_subdirectory_is_read_if_nothing_changes() -> None:
 
 
 @pytest.mark.parametrize("place", [CERTS, FRESH])
-@pytest.mark.parametrize("check_mode", [False, True])
-def test_a_nested_key_is_removed_only_if_the_new_set_has_it(place: str, check_mode: bool) -> None:
+@pytest.mark.parametrize("is_dry_run", [False, True])
+def test_a_nested_key_is_removed_only_if_the_new_set_has_it(place: str, is_dry_run: bool) -> None:
     files, key = {**make_set(place, b"old"), **make_set(OLD, b"older")}, f"{place}\\ca\\saved\\ca.key"
     with pytest.raises(ConfigError, match=r"ca\.key, which would be removed"):
-        replace(MemoryHost({**files, key: b"old"}, check_mode=check_mode))
-    assert replace(MemoryHost({**files, key: b"new"}, check_mode=check_mode))
+        replace(MemoryHost({**files, key: b"old"}, is_dry_run=is_dry_run))
+    assert replace(MemoryHost({**files, key: b"new"}, is_dry_run=is_dry_run))
 
 
 def test_a_subdirectory_with_a_key_is_found_between_certificates(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -89,7 +89,7 @@ def test_it_is_unpacked_beside_its_place_marked_and_moved_there(archive: pathlib
         assert bring(there, src=archive)["changed"]
     with Scripted(*installed(archive)) as there:
         assert not bring(there, src=archive)["changed"]
-    with Scripted(*NEW, check_mode=True) as there:
+    with Scripted(*NEW, is_dry_run=True) as there:
         result = bring(there, src=archive)
     assert (result["changed"], result["diff"]["after"]["entries"]) == (True, [EXE])
 
@@ -269,7 +269,7 @@ def test_the_oldest_go_that_nothing_uses(archive: pathlib.Path, keep: int, used:
     with Scripted(*looks, *(step for version in gone for step in removing(version))) as there:
         result = bring(there, src=archive, keep_versions=keep)
     assert (result["changed"], result["removed"]) == (bool(gone), wanted)
-    with Scripted(*looks, check_mode=True) as there:
+    with Scripted(*looks, is_dry_run=True) as there:
         assert bring(there, src=archive, keep_versions=keep) == result
 
 
@@ -279,11 +279,11 @@ def test_an_old_version_stays_if_it_has_a_database_or_may_have_one(archive: path
         assert bring(there, src=archive, keep_versions=1)["removed"] == ["C:\\EventStore\\3.1.0"]
 
 
-@pytest.mark.parametrize("check_mode", [False, True])
-def test_absent_refuses_a_version_with_a_database(check_mode: bool) -> None:
-    look = [kind(HOME, "DIRECTORY"), content(MARKER, marked("0" * 64)), *([] if check_mode else using())]
+@pytest.mark.parametrize("is_dry_run", [False, True])
+def test_absent_refuses_a_version_with_a_database(is_dry_run: bool) -> None:
+    look = [kind(HOME, "DIRECTORY"), content(MARKER, marked("0" * 64)), *([] if is_dry_run else using())]
     with (
-        Scripted(*look, holding("3.4.0", "my data\\chunk-000000.000000", root=ROOT), check_mode=check_mode) as there,
+        Scripted(*look, holding("3.4.0", "my data\\chunk-000000.000000", root=ROOT), is_dry_run=is_dry_run) as there,
         pytest.raises(DistributionError, match=r"found one in c:.EventStore.3\.4\.0.my data"),
     ):
         bring(there, "absent")
@@ -309,7 +309,7 @@ def test_a_session_that_may_not_see_what_runs_removes_nothing(archive: pathlib.P
 
 
 def test_before_the_first_version_check_mode_finds_none(archive: pathlib.Path) -> None:
-    with Scripted(*NEW, said(script.list_directories(ROOT), "DIRECTORIES:"), check_mode=True) as there:
+    with Scripted(*NEW, said(script.list_directories(ROOT), "DIRECTORIES:"), is_dry_run=True) as there:
         assert bring(there, src=archive, keep_versions=1)["removed"] == []
 
 
@@ -318,7 +318,7 @@ def test_absent_removes_what_was_unpacked_here_and_nothing_uses() -> None:
     goes = done(script.remove(TEMPORARY), script.move(HOME, TEMPORARY), script.remove(TEMPORARY))
     with Scripted(*look, *using("c:\\x.exe"), holding("3.4.0", root=ROOT), *goes) as there:
         assert bring(there, "absent")["removed"] == [HOME]
-    with Scripted(*look, holding("3.4.0", root=ROOT), check_mode=True) as there:
+    with Scripted(*look, holding("3.4.0", root=ROOT), is_dry_run=True) as there:
         assert bring(there, "absent")["changed"]
     for used in (using(PROGRAM.upper()), using(services=[f'"{PROGRAM}" x'])):
         with (
@@ -381,9 +381,9 @@ def test_only_new_directories_get_permissions() -> None:
         "owner": "LocalService",
         "programs": None,
     }
-    host.check_mode = True
+    host.is_dry_run = True
     assert (bring(host, "present", None, **given)["changed"], host.permissions) == (True, {})
-    host.check_mode = False
+    host.is_dry_run = False
     assert [bring(host, "present", None, **given)["changed"] for _run in range(2)] == [True, False]
     assert {path: WRITABLE in sddl for path, sddl in host.permissions.items()} == {"c:\\config": False, "d:\\log": True}
     assert len(host.commands) == 2
@@ -415,7 +415,7 @@ def test_software_is_copied_once_and_without_its_data(version: str, has_root: bo
     host = Host(*(f"{SOURCE}\\{name}" for name in (EXE, "writer.chk", "db\\writer.chk", "ix\\indexmap", "web\\a")))
     home, before = f"{ROOT}\\{version}", dict(host.files)
     host.add_directories(ROOT if has_root else SOURCE)
-    for host.check_mode in (True, False):
+    for host.is_dry_run in (True, False):
         assert (host.files, host.permissions) == (before, {})
         assert bring(host, home=home, copy_of=SOURCE)["changed"]
     assert f"/XF *.chk chunk-* /XD {SOURCE}\\db {SOURCE}\\ix {SOURCE}\\logs " in host.commands[-1]

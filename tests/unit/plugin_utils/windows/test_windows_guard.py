@@ -96,7 +96,7 @@ def test_the_host_connects_to_the_other_nodes_and_looks_for_rivals_on_its_own(ho
 
 def test_only_an_override_or_a_service_without_nodes_needs_no_quorum(host: Host) -> None:
     host.gossip = ONE_DOWN
-    for host.check_mode in (True, False):
+    for host.is_dry_run in (True, False):
         with pytest.raises(ServiceError, match="not stopped"), permit(host):
             pass
     with pytest.raises(ServiceError, match="cluster is not set"), guard.permit(host, None, STOP, hold_s=10):
@@ -113,7 +113,7 @@ def test_a_node_that_is_known_only_from_gossip_is_claimed_by_the_address_of_its_
 
 
 def test_a_dry_run_takes_no_lease_and_can_send_no_stop(host: Host) -> None:
-    host.check_mode, lease = True, Lease(True)
+    host.is_dry_run, lease = True, Lease(True)
     with permit(host, lease) as permitted:
         assert (type(permitted), lease.requests) == (permission.Permission, 0)
 

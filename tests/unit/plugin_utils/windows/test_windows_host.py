@@ -84,7 +84,7 @@ def test_any_other_answer_than_the_expected_one_is_a_failure(answer: str, why: s
 
 
 def test_check_mode_notes_a_change_and_sends_nothing_but_refuses_what_could_not_be_sent() -> None:
-    with Scripted(check_mode=True) as there:
+    with Scripted(is_dry_run=True) as there:
         assert there.change_all([["net.exe", "start", "a b"]]) == []
         assert there.commands == ['net.exe start "a b"']
         for value in ("a\nb", "x" * 4000):
@@ -273,7 +273,7 @@ def test_lines_are_written_as_windows_has_them_and_no_file_where_one_has_no_dire
         steps = [kind(directory, "DIRECTORY"), kind("d:\\other", found)]
         with Scripted(*steps) as there, pytest.raises(EventStoreError, match="Nothing was written"):
             files.replace(files.Task(there, {"backup": False}), both)
-    with Scripted(check_mode=True) as there:
+    with Scripted(is_dry_run=True) as there:
         assert files.replace(files.Task(there, {"backup": False}), both[:1])[0]["changed"]
     with Scripted() as there:
         assert not files.replace(files.Task(there, {"backup": False}), [desired(P, "a: 1\n", changed=False)])[0][
@@ -296,7 +296,7 @@ def test_a_file_that_the_service_may_not_read_is_told_with_what_to_type(sddl: st
 def test_removing() -> None:
     with Scripted(kind(P, "FILE"), *done(script.remove(P))) as there:
         assert files.remove(files.Task(there, {}), P)["changed"]
-    with Scripted(kind(P, "FILE"), check_mode=True) as there:
+    with Scripted(kind(P, "FILE"), is_dry_run=True) as there:
         assert files.remove(files.Task(there, {}), P)["changed"]
     with Scripted(kind(P, "ABSENT")) as there:
         assert not files.remove(files.Task(there, {}), P)["changed"]
@@ -360,7 +360,7 @@ def test_nothing_is_removed_after_a_failed_step_in_whichever_script(
 def test_commands_in_order_end_at_the_first_failure_and_a_dry_run_sends_none() -> None:
     with Scripted(ran("a.exe", code=5)) as host, pytest.raises(HostError, match="exited with 5"):
         host.change_in_order([["a.exe"], ["b.exe"]])
-    with Scripted(check_mode=True) as host:
+    with Scripted(is_dry_run=True) as host:
         host.change_in_order([["a.exe"]])
 
 
@@ -389,7 +389,7 @@ def test_a_task_that_could_not_run_as_written_is_refused(
         _task=types.SimpleNamespace(async_val=refused_for == "async"),
     )
     with pytest.raises(HostError, match=refused_for) if refused_for else contextlib.nullcontext():
-        windows_host.WindowsHost(action, "win1", check_mode=False).require_plain_task()
+        windows_host.WindowsHost(action, "win1", is_dry_run=False).require_plain_task()
 
 
 def test_the_content_of_files_is_kept_out_of_a_verbose_log(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -60,10 +60,10 @@ def test_a_mistake_in_the_file_of_a_node_prevents_a_restart_but_no_stop(host):
     assert installed.run(host, {**BY_NAME, "state": "stopped"})["status"] == "STOPPED"
 
 
-@pytest.mark.parametrize("check_mode", [False, True])
+@pytest.mark.parametrize("is_dry_run", [False, True])
 @pytest.mark.parametrize("state", ["stopped", "restarted"])
-def test_a_running_dependant_is_named_and_nothing_changes(host, state, check_mode):
-    host.check_mode, host.dependants = check_mode, ["idle", "orders api"]
+def test_a_running_dependant_is_named_and_nothing_changes(host, state, is_dry_run):
+    host.is_dry_run, host.dependants = is_dry_run, ["idle", "orders api"]
     host.services.update({"idle": Service("STOPPED"), "orders api": Service()})
     with pytest.raises(EventStoreError, match=r'run: orders api\b.*net.exe stop "orders api"'):
         installed.run(host, {**BY_NAME, "state": state})
@@ -87,7 +87,7 @@ def test_a_failed_stop_leaves_the_start_type_as_it_was(host, mode):
 
 def test_one_port_for_two_listeners_prevents_a_restart(host):
     host.files[NODE] = b"ClusterSize: 3\nExtTcpPort: 1112"
-    host.check_mode = True
+    host.is_dry_run = True
     installed.run(host, BY_NAME)
     (obstacle,) = host.admission.obstacles
     assert obstacle.startswith("IntTcpPort and ExtTcpPort are both 127.0.0.1:1112")

@@ -175,7 +175,7 @@ def test_nothing_is_changed_in_a_dry_run_or_after_a_lock_is_lost(host: MemoryHos
     ]
     before = dict(host.files)
     mirror.keepers.append(keep)
-    for host.check_mode, error in ((True, AssertionError), (False, ServiceError)):
+    for host.is_dry_run, error in ((True, AssertionError), (False, ServiceError)):
         for change in changes:
             with pytest.raises(error):
                 change()

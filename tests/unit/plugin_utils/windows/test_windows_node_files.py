@@ -213,12 +213,12 @@ def test_the_database_that_a_start_has_made_is_noted(options: str, cluster: dict
     assert host.files == {**DATA, **noted}
 
 
-@pytest.mark.parametrize("check_mode", [True, False])
-def test_of_a_removed_service_only_the_note_of_its_directory_is_deleted(check_mode: bool) -> None:
-    host = MemoryHost({**DATA, **NOTED, MARKS: RESTORED, HOLD: b""}, check_mode=check_mode)
+@pytest.mark.parametrize("is_dry_run", [True, False])
+def test_of_a_removed_service_only_the_note_of_its_directory_is_deleted(is_dry_run: bool) -> None:
+    host = MemoryHost({**DATA, **NOTED, MARKS: RESTORED, HOLD: b""}, is_dry_run=is_dry_run)
     with open_files(host) as files:
         files.forget()
-    assert host.changed == ([] if check_mode else [NOTE])
+    assert host.changed == ([] if is_dry_run else [NOTE])
 
 
 def test_a_foreign_service_does_not_get_a_held_node() -> None:

@@ -66,7 +66,7 @@ def test_a_controller_without_any_collection_of_that_namespace_lacks_it_too(monk
 
 
 @pytest.mark.parametrize(
-    ("found", "check_mode", "steps", "updates", "later"),
+    ("found", "is_dry_run", "steps", "updates", "later"),
     [
         ({}, False, [], [], []),
         (OFFERED, False, ["installed"], ["KB1"], []),
@@ -76,15 +76,15 @@ def test_a_controller_without_any_collection_of_that_namespace_lacks_it_too(monk
     ],
 )
 def test_updates_never_reboot_a_host_and_wait_for_a_pending_reboot(
-    host: Host, found: Result, check_mode: bool, steps: list[str], updates: list[str], later: list[str]
+    host: Host, found: Result, is_dry_run: bool, steps: list[str], updates: list[str], later: list[str]
 ) -> None:
-    result = host.patch(found, check=check_mode)
+    result = host.patch(found, check=is_dry_run)
     assert (host.steps, result.updates, result.after_reboot) == (["searched", *steps], updates, later)
     assert bool(result.reboot) == bool(later)
 
 
 def test_a_dry_run_does_not_reboot(host: Host) -> None:
-    for host.check_mode, steps in ((True, []), (False, ["reboot"])):
+    for host.is_dry_run, steps in ((True, []), (False, ["reboot"])):
         host.reboot({})
         assert host.steps == steps
 

@@ -152,7 +152,7 @@ def look(given: dict[str, t.Any], **answers: list[Step]) -> dict[str, t.Any]:
         steps["ports"] = []
     elif "firewall" in answers:
         steps["ports"], steps["firewall"] = answers["firewall"], []
-    with Scripted(*(step for name in FINE for step in steps[name]), check_mode="firewall" in answers) as there:
+    with Scripted(*(step for name in FINE for step in steps[name]), is_dry_run="firewall" in answers) as there:
         return preflight.inspect(there, given)
 
 

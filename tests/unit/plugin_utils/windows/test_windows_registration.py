@@ -94,7 +94,7 @@ def test_a_launch_is_written_once_and_the_diff_has_what_was_overwritten(
 
 
 def test_a_dry_run_for_a_new_service_shows_nothing_as_overwritten(host: Host) -> None:
-    host.check_mode = True
+    host.is_dry_run = True
     host.register(None, wrapper=NSSM).set_launch(Launch(LINE, "", NSSM))
     assert (host.result.changed, host.result.before, host.registry) == (True, "", {})
 
@@ -120,7 +120,7 @@ def test_a_manual_service_becomes_automatic_even_if_it_is_not_to_run(host: Host)
 
 
 @pytest.mark.parametrize(
-    ("line", "params", "check_mode", "is_deleted"),
+    ("line", "params", "is_dry_run", "is_deleted"),
     [
         (OWN_NSSM, {}, False, True),
         (LINE, {"enabled": False}, False, True),
@@ -130,9 +130,9 @@ def test_a_manual_service_becomes_automatic_even_if_it_is_not_to_run(host: Host)
     ],
 )
 def test_the_restart_task_is_deleted_only_for_nssm_or_a_manual_start(
-    host: Host, line: str, params: dict[str, t.Any], check_mode: bool, is_deleted: bool
+    host: Host, line: str, params: dict[str, t.Any], is_dry_run: bool, is_deleted: bool
 ) -> None:
-    host.check_mode = check_mode
+    host.is_dry_run = is_dry_run
     host.register(Service(line=line), **params).keep_task(is_wanted=True)
     assert host.commands == ["schtasks.exe /Delete /TN es-restart /F"] * is_deleted
 

@@ -99,7 +99,7 @@ def test_the_old_service_gets_its_node_and_its_start_mode_back(host: Host, state
 
 
 def test_a_dry_run_changes_nothing_and_needs_no_file_yet(host: Host) -> None:
-    host.check_mode = True
+    host.is_dry_run = True
     assert host.exchange("started", config="c:\\config\\absent.yaml")["changed"]
     host.set_taken_over()
     assert host.exchange("stopped")["changed"]

@@ -87,7 +87,7 @@ def test_the_note_of_the_restore_reaches_the_host_before_the_history(
 
 
 def test_a_dry_run_does_not_finish_a_restore() -> None:
-    host = MemoryHost({f"{CONFIG}.restore": b"backup@now\n\n"}, check_mode=True)
+    host = MemoryHost({f"{CONFIG}.restore": b"backup@now\n\n"}, is_dry_run=True)
     assert restore.finish(host, ORDER)
     assert host.changed == []
 

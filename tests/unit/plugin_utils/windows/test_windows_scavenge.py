@@ -19,7 +19,7 @@ PARAMS = {"data": "d:\\db", "index": "c:\\index", "log": "d:\\logs", "cluster": 
 
 def test_a_dry_run_stays_one(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(operation, "run", lambda _params, **given: given)
-    assert scavenge.scavenge_node(MemoryHost(check_mode=True), PARAMS)["check"]
+    assert scavenge.scavenge_node(MemoryHost(is_dry_run=True), PARAMS)["check"]
 
 
 def test_sizes_and_temporary_files_are_read_anew_and_the_end_is_noted() -> None:

@@ -562,7 +562,7 @@ STOPS = ["sc.exe config es start= disabled", "net.exe stop es"]
     ],
 )
 def test_check_mode_tells_the_commands_and_runs_none(wanted: str, steps: list[Step], commands: list[str]) -> None:
-    with Scripted(*steps, check_mode=True) as there:
+    with Scripted(*steps, is_dry_run=True) as there:
         assert bring(there, wanted)["changed"]
         assert there.commands == commands
 
@@ -652,10 +652,10 @@ def test_an_orphan_is_reported_and_its_notes_stay(host: ServiceHost) -> None:
 
 
 def test_no_second_node_is_started_beside_one_that_has_outlived_the_stop(host: ServiceHost) -> None:
-    host.listeners, host.check_mode = {"10.0.0.1:2113": 800}, True
+    host.listeners, host.is_dry_run = {"10.0.0.1:2113": 800}, True
     assert run_task(host, "started")["warnings"] == run_task(host, "restarted")["warnings"] == []
     assert "running" not in host.admission.notes
-    host.check_mode = False
+    host.is_dry_run = False
     with pytest.raises(ServiceError, match="two nodes corrupt the same data"):
         run_task(host, "restarted")
     assert host.events == STOPS
@@ -675,7 +675,7 @@ def test_what_remains_of_a_node_is_found_by_its_process_or_its_address(
 
 
 @pytest.mark.parametrize(
-    ("before", "check_mode", "events"),
+    ("before", "is_dry_run", "events"),
     [
         ("RUNNING", False, ["disable es", "stop es", "aside", *STARTS]),
         ("STOPPED", False, ["aside", "start es"]),
@@ -683,9 +683,9 @@ def test_what_remains_of_a_node_is_found_by_its_process_or_its_address(
     ],
 )
 def test_data_go_aside_only_when_their_node_has_stopped(
-    host: ServiceHost, before: str, check_mode: bool, events: list[str]
+    host: ServiceHost, before: str, is_dry_run: bool, events: list[str]
 ) -> None:
-    host.services["es"].state, host.check_mode, host.admission.unfit = before, check_mode, ["d:\\db"]
+    host.services["es"].state, host.is_dry_run, host.admission.unfit = before, is_dry_run, ["d:\\db"]
     host.admission.may_discard = before == "STOPPED"
     run_task(host, "started")
     assert (host.events, "joined" in host.admission.notes) == (events, host.admission.may_discard)
@@ -710,7 +710,7 @@ def test_a_node_that_could_not_start_again_is_not_stopped(
 
 
 def test_a_dry_run_does_not_miss_what_earlier_tasks_would_bring(host: ServiceHost) -> None:
-    host.files, host.check_mode = {}, True
+    host.files, host.is_dry_run = {}, True
     assert run_task(host, "started", wrapper=NSSM)["answer"] == {}
     host.services = {}
     after = run_task(host, "started", wrapper=NSSM)["diff"]["after"]
@@ -719,7 +719,7 @@ def test_a_dry_run_does_not_miss_what_earlier_tasks_would_bring(host: ServiceHos
 
 
 def test_a_missing_program_is_an_obstacle_to_a_hold_also_in_a_dry_run(host: ServiceHost) -> None:
-    host.check_mode = host.admission.has_operation = True
+    host.is_dry_run = host.admission.has_operation = True
     result = run_task(host, "stopped", executable="c:\\absent\\KurrentDB.exe")
     assert (len(host.admission.obstacles), result["restart_needed"]) == (1, [])
     run_task(host, "stopped", executable=None)
@@ -842,10 +842,10 @@ def test_a_node_is_asked_at_an_address_of_its_host(host: ServiceHost, options: b
 
 
 def test_an_upgrade_exchanges_the_files_and_keeps_the_old_one(host: ServiceHost) -> None:
-    host.check_mode = True
+    host.is_dry_run = True
     assert upgrade(host)["changed"]
     assert host.changed == host.events == []
-    host.check_mode, host.times[f"{FILE}.{NEW}"] = False, 2**31
+    host.is_dry_run, host.times[f"{FILE}.{NEW}"] = False, 2**31
     assert upgrade(host)["restart_needed"] == []
     assert host.events == [*STOPS, *STARTS, "back"]
     assert (host.files[FILE], host.files[f"{FILE}.{OLD}"], f"{FILE}.{NEW}" in host.files) == (STAGED, OPTIONS, False)
@@ -853,9 +853,9 @@ def test_an_upgrade_exchanges_the_files_and_keeps_the_old_one(host: ServiceHost)
 
 def test_an_upgrade_needs_only_the_staged_file_and_disables_a_node_that_has_exited(host: ServiceHost) -> None:
     del host.files[FILE]
-    host.services["es"].state, host.check_mode = "STOPPED", True
+    host.services["es"].state, host.is_dry_run = "STOPPED", True
     assert upgrade(host)["changed"]
-    host.check_mode = False
+    host.is_dry_run = False
     upgrade(host, upgrade={"from": NEW, "executable": None, "files": [FILE], "revive": True})
     assert (host.events, host.files[FILE]) == (["disable es", *STARTS], STAGED)
 
@@ -982,12 +982,12 @@ def test_an_unlisted_option_of_a_manager_does_not_prevent_its_restart(
     assert (result["changed"], "does not know: Defines" in str(result.get("warnings"))) == (True, is_changed)
 
 
-@pytest.mark.parametrize("check_mode", [False, True])
+@pytest.mark.parametrize("is_dry_run", [False, True])
 @pytest.mark.parametrize(("line", "is_refused"), [(b"StatsPeriodSecs: 60", True), (b"Xyzzy: 1", False)])
 def test_a_misspelt_option_in_a_changed_file_prevents_a_restart(
-    host: ServiceHost, monkeypatch: pytest.MonkeyPatch, line: bytes, is_refused: bool, check_mode: bool
+    host: ServiceHost, monkeypatch: pytest.MonkeyPatch, line: bytes, is_refused: bool, is_dry_run: bool
 ) -> None:
-    host.files[FILE], host.check_mode = OPTIONS + line, check_mode
+    host.files[FILE], host.is_dry_run = OPTIONS + line, is_dry_run
     monkeypatch.setattr(ServiceHost, "_es_process", lambda *_filter: "PROCESS:800 2000-01-01T00:00:00")
     restart = service.WindowsService(host, {**TASK, "state": "restarted"})
     if is_refused:

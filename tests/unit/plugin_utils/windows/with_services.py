@@ -144,7 +144,7 @@ class ServiceHost(MemoryHost):
 
     def _permit(self, _host: object, _peers: object, stop: Stop, **_times: float) -> t.ContextManager[Permission]:
         self.stops.append(stop)
-        return contextlib.nullcontext(Permission() if self.check_mode else _Claimed(self))
+        return contextlib.nullcontext(Permission() if self.is_dry_run else _Claimed(self))
 
     def _es_process(self, *_filter: str) -> str:
         return "PROCESS:800 2030-01-01T00:00:00"

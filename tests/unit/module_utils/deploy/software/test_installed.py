@@ -215,7 +215,7 @@ def test_what_a_process_uses_stays(tmp_path: Path, argv: list[str], directory: s
         assert installed.find_superfluous(home, 1) == []
         with pytest.raises(DistributionError, match=f"is used by process {process.pid} "):
             installed.is_removable(used)
-        assert installed.is_removable(used, check_mode=True)
+        assert installed.is_removable(used, is_dry_run=True)
     finally:
         process.kill()
         process.communicate()

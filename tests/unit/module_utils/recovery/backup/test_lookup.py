@@ -64,7 +64,7 @@ def test_the_latest_backup_is_not_guessed(places: Places) -> None:
 )
 def test_check_mode_refuses_only_a_backup_that_is_known_to_be_missing(name: str, given, in_check, in_run) -> None:
     places = Places({"es1": [listed(OLD)]}, **given)
-    problems = [lookup.check_exists(name, places, is_check=is_check) for is_check in (True, False)]
+    problems = [lookup.check_exists(name, places, is_dry_run=is_dry_run) for is_dry_run in (True, False)]
     assert [getattr(problem, "code", None) for problem in problems] == [in_check, in_run]
 
 
@@ -255,14 +255,14 @@ def test_a_repository_that_may_have_more_is_not_ignored(
 def test_the_refusal_of_a_missing_backup_says_where_it_was_looked_for(
     name: str, given: dict[str, t.Any], text: str
 ) -> None:
-    problem = lookup.check_exists(name, on_host(**given), is_check=False)
+    problem = lookup.check_exists(name, on_host(**given), is_dry_run=False)
     assert problem
     assert problem.text.endswith(text)
 
 
 def test_a_backup_that_only_an_intact_repository_has_is_accepted() -> None:
     places = on_host(stored=lookup.Stored([OLD], OLD))
-    assert lookup.check_exists(OLD, places, is_check=True) is None
+    assert lookup.check_exists(OLD, places, is_dry_run=True) is None
     assert lookup.check_repository(OLD, places) is None
 
 

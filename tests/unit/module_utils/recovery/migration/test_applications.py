@@ -158,7 +158,7 @@ def test_the_users_whose_passwords_change_are_named(password, users):
 
 
 def test_a_certificate_from_before_the_name_was_set_is_reported(tmp_path: Path):
-    make_authority(str(tmp_path), "orders", check_mode=False)
+    make_authority(str(tmp_path), "orders", is_dry_run=False)
     options = []
     for number, made in enumerate([make_plan(eventstore_cluster_dns="es.test"), make_plan()]):
         path = tmp_path / f"{number}.crt"

@@ -109,8 +109,8 @@ class Host:
         self.done.append("stop")
         self._end(self.main, "stop")
 
-    def install(self, _result: Outcome, *, present: bool | None, enabled: bool | None, check_mode: bool) -> None:
-        self.done += [] if check_mode else [f"present {present}, enabled {enabled}"]
+    def install(self, _result: Outcome, *, present: bool | None, enabled: bool | None, is_dry_run: bool) -> None:
+        self.done += [] if is_dry_run else [f"present {present}, enabled {enabled}"]
 
     def __getattr__(self, name: str) -> t.Callable[..., object]:
         answers = {
@@ -174,7 +174,7 @@ def refuse(*_given: object) -> None:
 def test_a_service_is_locked_except_in_check_mode(host: Host) -> None:
     host.patch(control.order, "bring_to", lambda _service, state, _result: host.done.append(state))
     host.make().bring_to("stopped")
-    host.make(check_mode=True).bring_to("started")
+    host.make(is_dry_run=True).bring_to("started")
     assert host.done == ["lock", "stopped", "unlock", "started"]
 
 
@@ -189,7 +189,7 @@ def test_the_cluster_gets_the_certificate_of_a_node_that_has_one(host: Host) -> 
 def test_data_may_be_given_up_only_with_start_empty_and_the_admission_knows_of_check_mode(host: Host) -> None:
     host.patch(control, "Admission", lambda *_given, **how: [name for name, value in how.items() if value is True])
     assert host.make().admission == []
-    assert host.make(start_empty=True, check_mode=True).admission == ["start_empty", "check_mode"]
+    assert host.make(start_empty=True, is_dry_run=True).admission == ["start_empty", "is_dry_run"]
 
 
 def test_orphans_and_a_pending_restart_are_stopped_too(host: Host) -> None:
@@ -225,15 +225,15 @@ def test_a_node_whose_log_was_deleted_is_not_stopped_even_with_the_override(host
 def test_check_mode_needs_the_files_only_before_the_stop_for_an_operation(host: Host) -> None:
     host.patch(control.obstacles, "find", lambda _running, **how: [name for name, value in how.items() if value])
     assert host.make().find_obstacles(StartReason.START) == ["has_files"]
-    assert host.make(check_mode=True).find_obstacles(StartReason.RESTART) == ["stops", "check_mode"]
-    assert host.make(check_mode=True).find_obstacles(StartReason.HOLD) == ["stops", "check_mode", "has_files"]
+    assert host.make(is_dry_run=True).find_obstacles(StartReason.RESTART) == ["stops", "is_dry_run"]
+    assert host.make(is_dry_run=True).find_obstacles(StartReason.HOLD) == ["stops", "is_dry_run", "has_files"]
 
 
 def test_no_unit_is_installed_whose_node_could_not_write(host: Host) -> None:
     host.patch(control.obstacles, "refuse_unwritable", refuse)
     host.make(enabled=True).prepare(host.result, present=True)
     host.make({"unit": "es.service"}).prepare(host.result, present=None)
-    host.make(check_mode=True).prepare(host.result, present=True)
+    host.make(is_dry_run=True).prepare(host.result, present=True)
     with expect("refused"):
         host.make().prepare(host.result, present=True)
     assert host.done == []
@@ -277,10 +277,10 @@ def test_a_restarted_node_comes_back_if_its_unit_cannot_be_written(host: Host, f
 def test_the_cluster_is_asked_for_the_time_of_a_stop_a_kill_and_a_start(host: Host) -> None:
     host.patch(control.permission, "permit", lambda *asked, **how: (*asked, how))
     host.patch(data, "is_scavenged", lambda *_node: True)
-    host.patch(control.as_node, "prepare", lambda *asked, is_check: {"prepared": (*asked, is_check)})
+    host.patch(control.as_node, "prepare", lambda *asked, is_dry_run: {"prepared": (*asked, is_dry_run)})
     cluster = SimpleNamespace(operation=Operation())
     asked = host.make(cluster=cluster).permit(host.result, STOP)
-    assert asked == (cluster, STOP, {"hold_s": 18, "check_mode": False})
+    assert asked == (cluster, STOP, {"hold_s": 18, "is_dry_run": False})
     assert "is being scavenged" in host.result.warnings[0]
     assert host.result.handed_over == {"prepared": (cluster, STOP, False)}
 
@@ -311,7 +311,7 @@ def test_a_stop_ends_all_processes_and_kills_only_after_the_timeout(
 
 
 def test_nothing_is_signalled_in_check_mode_or_without_the_confirmation(host: Host) -> None:
-    host.make(check_mode=True).take_down(host.result, Permission())
+    host.make(is_dry_run=True).take_down(host.result, Permission())
     for facts in ({}, {**DOWN, "alive": {CHILD: 1}}):
         with expect("refused"):
             host.make(facts).take_down(host.result, SimpleNamespace(confirm=refuse))
@@ -339,7 +339,7 @@ def test_only_the_clients_of_a_modern_node_are_reset_and_only_on_request(host: H
 
 
 def test_a_stopped_service_stays_stopped_and_only_a_removed_one_loses_its_holds(host: Host) -> None:
-    host.make(check_mode=True).settle(host.result, "stopped")
+    host.make(is_dry_run=True).settle(host.result, "stopped")
     host.make().settle(host.result, "installed")
     host.make(enabled=False).settle(host.result, "stopped")
     assert host.done == ["present True, enabled None", "no restart", "present None, enabled False"]
@@ -355,7 +355,7 @@ def test_a_removed_service_leaves_a_note_of_its_data_and_overwrites_none(
     history_marker.note_directory("noted", "/before")
     names = ("new", "noted", "empty", "memory", "")
     host.nodes = [Place(name, "none" if name == "empty" else ".", "", name == "memory", "Db") for name in names]
-    host.make(check_mode=True).settle(host.result, "absent")
+    host.make(is_dry_run=True).settle(host.result, "absent")
     assert history_marker.read_directory("new") is None
     host.make().settle(host.result, "absent")
     assert list(map(history_marker.read_directory, names)) == [str(tmp_path), "/before", None, None, None]
@@ -369,7 +369,7 @@ EXITED = {"printed": "node a exited after 2.0 s (exit code 1): started again in 
 
 
 def test_a_start_records_the_data_and_waits_for_the_cluster(host: Host) -> None:
-    host.make({**DOWN, "is_let_in": True}, check_mode=True, start_empty=True).start(host.result)
+    host.make({**DOWN, "is_let_in": True}, is_dry_run=True, start_empty=True).start(host.result)
     assert host.done == []
     host.at(2, opened=["late"])
     host.make({"opened": []}).begin(host.result, SimpleNamespace(wait_until_back=lambda *_checks: {"calm": 2}))
@@ -589,10 +589,10 @@ def test_a_node_is_not_blamed_for_what_an_earlier_manager_has_printed(host: Host
 
 def test_a_verification_neither_kills_nor_starts_a_node(host: Host) -> None:
     with expect("left running"):
-        verify(host.make({**SILENT, "version": "3.4.0", "printed": GIVES_UP}, check_mode=True))
+        verify(host.make({**SILENT, "version": "3.4.0", "printed": GIVES_UP}, is_dry_run=True))
     host.at(TIMEOUT_S + 1, **DOWN, printed=TRUNCATES)
     with pytest.raises(NodeExited):
-        verify(host.make(check_mode=True))
+        verify(host.make(is_dry_run=True))
     assert host.done == []
 
 
@@ -604,12 +604,12 @@ def test_a_node_that_has_exited_since_the_first_look_is_noticed(host: Host) -> N
 def test_check_mode_expects_nothing_that_an_earlier_task_would_have_made(host: Host) -> None:
     with expect("node a failed"):
         verify(host.make({**MANAGER, **FAILS}))
-    assert verify(host.make(check_mode=True)).answer == ANSWER
-    assert verify(host.make({"effective": None}, check_mode=True)) == Outcome()
+    assert verify(host.make(is_dry_run=True)).answer == ANSWER
+    assert verify(host.make({"effective": None}, is_dry_run=True)) == Outcome()
 
 
 @pytest.mark.parametrize(
-    ("facts", "check_mode", "said"),
+    ("facts", "is_dry_run", "said"),
     [
         pytest.param({"printed": TRUNCATES}, False, "", id="it truncates"),
         pytest.param({"printed": TRUNCATES}, True, "must restart to truncate", id="check mode starts nothing"),
@@ -618,19 +618,19 @@ def test_check_mode_expects_nothing_that_an_earlier_task_would_have_made(host: H
     ],
 )
 def test_a_running_node_may_exit_to_truncate_while_it_is_checked(
-    host: Host, facts: Facts, check_mode: bool, said: str
+    host: Host, facts: Facts, is_dry_run: bool, said: str
 ) -> None:
     """A former leader does so when the other nodes, which were down, have elected one of themselves."""
     host.at(1, alive={}, active=False, seen=Host.seen)
     with expect(said):
-        verify(host.make({**SILENT, **facts}, check_mode=check_mode))
+        verify(host.make({**SILENT, **facts}, is_dry_run=is_dry_run))
     assert host.done.count("start") == (0 if said else 1)
 
 
 def test_no_reload_is_sent_in_check_mode_or_to_a_node_that_cannot_take_it(host: Host) -> None:
     host.patch(control, "reload", SimpleNamespace(refuse=lambda *_node: None, run=lambda *_node: host.seen))
-    for check_mode, answer in ((True, {}), (False, ANSWER)):
-        host.make(check_mode=check_mode).settle(host.result, "reloaded")
+    for is_dry_run, answer in ((True, {}), (False, ANSWER)):
+        host.make(is_dry_run=is_dry_run).settle(host.result, "reloaded")
         assert (host.result.changed, host.result.answer) == (True, answer)
     host.patch(control, "reload", SimpleNamespace(refuse=refuse))
     with expect("refused"):
@@ -654,5 +654,5 @@ def test_a_removed_service_gets_its_holds_back_first(
     done: list[str] = []
     host.patch(control.holds, "reinstate", done.append)
     host.patch(control.order, "bring_to", lambda *_given: done.append("the work"))
-    host.make({"removed": removed}, check_mode=check).bring_to(state)
+    host.make({"removed": removed}, is_dry_run=check).bring_to(state)
     assert done == [*reinstated, "the work"]

@@ -36,7 +36,7 @@ def define(text: str | None = "Db: /absent/db", **more: t.Any) -> t.Any:
 
 
 def find(running: ServiceProcesses, **how: bool) -> list[str]:
-    return obstacles.find(running, **{"stops": True, "check_mode": False, "has_files": True, **how})
+    return obstacles.find(running, **{"stops": True, "is_dry_run": False, "has_files": True, **how})
 
 
 def test_a_port_at_which_readiness_cannot_be_checked_is_refused() -> None:
@@ -45,7 +45,7 @@ def test_a_port_at_which_readiness_cannot_be_checked_is_refused() -> None:
 
 
 @pytest.mark.parametrize(
-    ("command", "check_mode", "finding"),
+    ("command", "is_dry_run", "finding"),
     [
         ("node", True, "not an absolute path"),
         ("{}/absent", False, "does not exist"),
@@ -56,11 +56,11 @@ def test_a_port_at_which_readiness_cannot_be_checked_is_refused() -> None:
     ],
 )
 def test_a_program_that_cannot_be_run_is_an_obstacle(
-    tmp_path: Path, command: str, check_mode: bool, finding: str
+    tmp_path: Path, command: str, is_dry_run: bool, finding: str
 ) -> None:
     (tmp_path / "manager.pyz").touch()
     running = define(None, argv=tuple(word.format(tmp_path) for word in command.split()))
-    assert [finding in text for text in find(running, check_mode=check_mode)] == [True] * bool(finding)
+    assert [finding in text for text in find(running, is_dry_run=is_dry_run)] == [True] * bool(finding)
 
 
 @pytest.mark.parametrize(
@@ -164,7 +164,7 @@ def test_another_db_in_a_json_file_beside_the_program_is_an_obstacle(
     monkeypatch.setattr(keyed, "list_json_folders", lambda _traits, home: [home])  # and not those below /etc
     (tmp_path / "a.json").write_text('{"EventStore": {"Db": "/other"}}')
     traits = define(None, version="24.10.4").options.traits
-    (text,) = find(define(None, version="24.10.4", traits=traits, argv=(f"{tmp_path}/node",)), check_mode=True)
+    (text,) = find(define(None, version="24.10.4", traits=traits, argv=(f"{tmp_path}/node",)), is_dry_run=True)
     assert f"{tmp_path}/a.json" in text
 
 

@@ -71,10 +71,10 @@ class Steps:
 class Noted(Steps, Replacement):
     """The new service."""
 
-    def __init__(self, log, previous, *, check_mode=False, **steps):
+    def __init__(self, log, previous, *, is_dry_run=False, **steps):
         Steps.__init__(self, "es-orders", log, **steps)
         Replacement.__init__(
-            self, self.running, previous, "eventstore", "es-orders", enabled=True, check_mode=check_mode
+            self, self.running, previous, "eventstore", "es-orders", enabled=True, is_dry_run=is_dry_run
         )
 
 
@@ -313,11 +313,11 @@ def package(monkeypatch, tmp_path):
 def test_the_way_back_releases_only_what_the_take_over_has_put_on_hold(package):
     provider, asked, bar = package
     result = Outcome()
-    provider.install(result, enabled=False, check_mode=False)
+    provider.install(result, enabled=False, is_dry_run=False)
     assert "AssertPathExists=" in bar.read_text()
-    provider.install(result, enabled=True, check_mode=True)
+    provider.install(result, enabled=True, is_dry_run=True)
     assert bar.exists()
-    provider.install(result, enabled=True, check_mode=False)
+    provider.install(result, enabled=True, is_dry_run=False)
     assert result.after.splitlines() == [
         "eventstore.service can be started:",
         "False",
@@ -353,8 +353,8 @@ def test_each_change_of_the_package_unit_is_made_once_and_synced(
         asked.clear()
         monkeypatch.setattr(systemd, "show", lambda _unit, *names: dict.fromkeys(names, state))
         provider = replacement.OthersProvider(Definition("eventstore", "database"))
-        provider.install(result, enabled=enabled, check_mode=False)
-        assert bool(provider.obstacles(check_mode=False)) == (state == "not-found")
+        provider.install(result, enabled=enabled, is_dry_run=False)
+        assert bool(provider.obstacles(is_dry_run=False)) == (state == "not-found")
         return [command.split()[0] for command in asked]
 
     (_provider, asked, bar), result = package, Outcome()
@@ -372,9 +372,9 @@ def test_each_change_of_the_package_unit_is_made_once_and_synced(
 
 def test_a_package_that_stays_on_hold_is_reported(package: t.Any, monkeypatch: pytest.MonkeyPatch) -> None:
     provider, result = package[0], Outcome()
-    provider.install(result, enabled=False, check_mode=False)
+    provider.install(result, enabled=False, is_dry_run=False)
     monkeypatch.setattr(programs, "run", lambda _argv: (1, "", "locked"))
-    provider.install(result, enabled=True, check_mode=False)
+    provider.install(result, enabled=True, is_dry_run=False)
     assert result.warnings[0].startswith("eventstoredb-ee is still on hold: locked")
 
 
@@ -398,7 +398,7 @@ def test_the_service_that_runs_the_node_is_stopped_with_the_confirmation(
 
 
 def test_check_mode_shows_only_the_new_unit(log: list[str]) -> None:
-    Noted(log, Steps("eventstore", log), check_mode=True).begin(Outcome(), None)
+    Noted(log, Steps("eventstore", log), is_dry_run=True).begin(Outcome(), None)
     assert log == ["es-orders enabled"]
 
 

@@ -30,7 +30,7 @@ def read(db: Path) -> dict[str, str]:
     return {path.name: path.read_text() for path in db.iterdir()}
 
 
-def change(db: Path, start: str, end: str, *, fails: str = "", check_mode: bool = False) -> list[str]:
+def change(db: Path, start: str, end: str, *, fails: str = "", is_dry_run: bool = False) -> list[str]:
     """Restart the stand-in in another version, and return the warnings. It ``fails`` "early" or "late"."""
 
     def run(version: str, failure: str = "") -> None:
@@ -42,7 +42,7 @@ def change(db: Path, start: str, end: str, *, fails: str = "", check_mode: bool 
     node = SimpleNamespace(db=str(db), index=str(db / "index"), in_memory=False)
     running = Mock(effective=None, list_planned_nodes=lambda: [node], definition=SimpleNamespace(name="es"))
     previous = Mock(start=lambda _result: run(start))
-    upgrade = Upgrade(running, previous, StagedFiles(start, end, ()), revive=True, check_mode=check_mode)
+    upgrade = Upgrade(running, previous, StagedFiles(start, end, ()), revive=True, is_dry_run=is_dry_run)
     vars(upgrade).update(start=lambda _result: run(end, fails), stop=Mock(), verify=Mock())
     result = Outcome()
     upgrade.begin(result, Mock())
@@ -70,7 +70,7 @@ def test_the_same_or_a_newer_series_keeps_the_file(tmp_path: Path, start: str, e
 
 def test_a_dry_run_moves_nothing(tmp_path: Path) -> None:
     fill(tmp_path, MIGRATED)
-    change(tmp_path, V261, V260, check_mode=True)
+    change(tmp_path, V261, V260, is_dry_run=True)
     assert read(tmp_path) == MIGRATED
 
 

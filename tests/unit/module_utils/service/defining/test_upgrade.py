@@ -238,7 +238,7 @@ def test_the_way_back_is_to_what_a_node_of_the_previous_version_needs(tmp_path):
 
 
 def test_check_mode_changes_nothing(upgrade: t.Callable[..., Outcome], log: list[str]) -> None:
-    upgrade(given={"check_mode": True})
+    upgrade(given={"is_dry_run": True})
     assert log == []
 
 

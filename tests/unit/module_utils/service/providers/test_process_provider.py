@@ -101,7 +101,7 @@ def test_a_stop_is_recorded_for_the_restarter(host: Host) -> None:
 def test_only_a_real_removal_deletes_the_pid_file(host: Host) -> None:
     def install(present: bool | None, check: bool = False) -> tuple[bool, bool]:
         result = Outcome()
-        host.provide().install(result, present=present, check_mode=check)
+        host.provide().install(result, present=present, is_dry_run=check)
         return result.changed, host.pid_file.exists()
 
     host.record()
@@ -109,7 +109,7 @@ def test_only_a_real_removal_deletes_the_pid_file(host: Host) -> None:
     assert [install(False), install(False)] == [(True, False), (False, False)]
     host.record()
     removing = SimpleNamespace(change=lambda *_diff: host.pid_file.unlink())  # someone else is faster
-    host.provide().install(removing, present=False, check_mode=False)
+    host.provide().install(removing, present=False, is_dry_run=False)
 
 
 def test_one_run_at_a_time_works_on_a_service(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -139,7 +139,7 @@ def test_an_account_that_cannot_be_used_is_an_obstacle(
     monkeypatch.setattr(os, "geteuid", lambda: uid)
     monkeypatch.setattr(accounts, "get_user_name", lambda _uid: "ann")
     monkeypatch.setattr(pwd, "getpwnam", {"root": None}.__getitem__)
-    assert len(host.provide(user=user).obstacles(check_mode=check)) == obstacles
+    assert len(host.provide(user=user).obstacles(is_dry_run=check)) == obstacles
 
 
 @pytest.mark.parametrize(

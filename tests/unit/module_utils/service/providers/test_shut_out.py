@@ -32,9 +32,9 @@ def loaded(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> list[str]:
     return paths
 
 
-def apply(deny: t.Sequence[str] = (), admit: t.Sequence[str] = (), *, check_mode: bool = False) -> bool:
+def apply(deny: t.Sequence[str] = (), admit: t.Sequence[str] = (), *, is_dry_run: bool = False) -> bool:
     result = Outcome()
-    shut_out.apply("es", {"deny": list(deny), "admit": list(admit)}, result, check_mode=check_mode)
+    shut_out.apply("es", {"deny": list(deny), "admit": list(admit)}, result, is_dry_run=is_dry_run)
     return result.changed
 
 
@@ -56,7 +56,7 @@ def test_a_run_that_was_interrupted_before_the_reload_is_finished(loaded: list[s
 
 @pytest.mark.usefixtures("loaded")
 def test_neither_a_dry_run_nor_an_invalid_unit_is_written(monkeypatch: pytest.MonkeyPatch) -> None:
-    assert apply(["10.0.0.3"], check_mode=True)
+    assert apply(["10.0.0.3"], is_dry_run=True)
     monkeypatch.setattr(systemd, "verify", lambda *_given: ["it has a bad setting"])
     with pytest.raises(ServiceError, match="bad setting"):
         apply(["10.0.0.3"])

@@ -55,7 +55,7 @@ class Systemd:
         self, present: bool | None = True, enabled: bool | None = None, check: bool = False, **changes: t.Any
     ) -> Outcome:
         result, self.told = Outcome(), []
-        SystemdProvider(replace(NODE, **changes)).install(result, present=present, enabled=enabled, check_mode=check)
+        SystemdProvider(replace(NODE, **changes)).install(result, present=present, enabled=enabled, is_dry_run=check)
         return result
 
     def list_files(self) -> set[str]:
@@ -188,9 +188,9 @@ def test_a_start_and_a_stop(host: Systemd, version: str, first: list[str]) -> No
 
 
 def test_a_masked_unit_and_a_failed_stop_are_reported(host: Systemd) -> None:
-    assert not SystemdProvider(NODE).obstacles(check_mode=False)
+    assert not SystemdProvider(NODE).obstacles(is_dry_run=False)
     host.state["LoadState"] = "masked"
-    assert SystemdProvider(NODE).obstacles(check_mode=False)
+    assert SystemdProvider(NODE).obstacles(is_dry_run=False)
     for failure in ((1, "denied", ""), (1, "", "denied")):
         host.failures["stop"] = failure
         with pytest.raises(ServiceError, match="code 1: denied"):
@@ -246,7 +246,7 @@ def test_an_invalid_unit_is_never_loaded_under_a_running_node(host: Systemd) -> 
     text = host.unit.read_text()
     host.state |= {"MainPID": "7", "NeedDaemonReload": "yes"}
     host.failures["verify"] = (1, "", "Unit es.service has a bad unit file setting.\n")
-    assert "bad unit file setting" in SystemdProvider(NODE).obstacles(check_mode=True)[0]
+    assert "bad unit file setting" in SystemdProvider(NODE).obstacles(is_dry_run=True)[0]
     assert "was not loaded again" in host.install().warnings[0]
     for change in ({"user": "other"}, {"enabled": True}):
         assert host.told == []

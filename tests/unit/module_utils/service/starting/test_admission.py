@@ -91,7 +91,7 @@ class Host:
         given = {"name": "c", "endpoints": ENDPOINTS, "cluster_size": self.size, "data": BOTH, "wait": 2, "stall": 4}
         peers = None if alone else make_client(given | cluster)
         return Admission(
-            self, peers, service="es", version="5.0.11", is_manager=True, start_empty=empty, check_mode=check
+            self, peers, service="es", version="5.0.11", is_manager=True, start_empty=empty, is_dry_run=check
         )
 
     def decide(self, occasion: StartReason = StartReason.START, **given: t.Any) -> Admission:

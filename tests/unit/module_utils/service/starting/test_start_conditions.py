@@ -84,7 +84,7 @@ class Start(t.NamedTuple):
     occasion: StartReason = StartReason.START
     obstacles: t.Sequence[str] = ()
     start_empty: bool = False
-    is_check: bool = False
+    is_dry_run: bool = False
     size_before: int = 0
 
 
@@ -98,7 +98,7 @@ def decide(start: Start) -> ServiceError | None:
     sweeps = list(start.sweeps)
     given = {"name": "c", "endpoints": ENDPOINTS, "cluster_size": 3, "data": BOTH, "stall": 0.2, **start.cluster}
     options = {"service": "es", "version": "4.1.4", "is_manager": False, "start_empty": start.start_empty}
-    admission = Admission(t.cast("t.Any", Files()), make_client(given), check_mode=start.is_check, **options)
+    admission = Admission(t.cast("t.Any", Files()), make_client(given), is_dry_run=start.is_dry_run, **options)
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(query, "ask", lambda *_asked: sweeps.pop(0) if sweeps[1:] else sweeps[0])
         patch.setattr(election, "LONGEST_S", 0.02)
@@ -156,7 +156,7 @@ REFUSED_STARTS = {
         "start-empty",
         Start(NEW, sweeps=[[node(1, cluster_of("Master", "Slave dead", "Slave dead")), *ALL_DOWN[1:]]]),
     ),
-    "new, in check mode": ("start-empty", Start(NEW, {"data": {"n1": True}}, [ALL_DOWN], is_check=True)),
+    "new, in check mode": ("start-empty", Start(NEW, {"data": {"n1": True}}, [ALL_DOWN], is_dry_run=True)),
     "new, the leader is corrupt": ("leader-corrupt", Start(NEW, {"corrupt": ["n1"]})),
     "emptied, the leader is corrupt": ("leader-corrupt", Start(LOST, {"corrupt": ["n1"]}, start_empty=True)),
     "no one to copy from": ("start-empty", Start(LOST, sweeps=[ALL_DOWN], start_empty=True)),
@@ -203,7 +203,7 @@ ALLOWED_STARTS = {
     "no other is known": Start(NEW, {"endpoints": []}, [ALL_DOWN]),
     "the only one": Start(NEW, {"endpoints": ENDPOINTS[2:]}, [ALL_DOWN]),
     "new, the others start now": Start(NEW, {"stall": 60}, COMING),
-    "new, a real run would start them": Start(NEW, sweeps=[ALL_DOWN], is_check=True),
+    "new, a real run would start them": Start(NEW, sweeps=[ALL_DOWN], is_dry_run=True),
     "refilled": Start(LOST, start_empty=True),
     "refilled once another has started": Start(OTHER, {"starting": ["es2"], "stall": 60}, COMING, start_empty=True),
     "refilled by nodes of the same play": Start(
@@ -268,7 +268,7 @@ def test_a_manager_gets_its_new_node_only_when_the_others_have_quorum(
     nodes = [replace(SOUND, place=place("10.0.0.2")), replace(NEW, place=replace(place(), config=config))]
     files = MagicMock(keeps_down=True, look=lambda _occasion: nodes)
     given = {"name": "c", "endpoints": ENDPOINTS, "cluster_size": 3, "data": BOTH, "stall": 0.2}
-    options = {"service": "es", "version": "4.1.4", "is_manager": True, "start_empty": False, "check_mode": False}
+    options = {"service": "es", "version": "4.1.4", "is_manager": True, "start_empty": False, "is_dry_run": False}
     admission = Admission(files, make_client(given), **options)
     monkeypatch.setattr(query, "ask", lambda *_asked: ALL_DOWN)
     admission.decide(StartReason.START)
@@ -299,7 +299,7 @@ def test_a_node_that_is_in_sync_again_after_its_exits_keeps_its_data(
     files = MagicMock(keeps_down=False, look=lambda _occasion: [SOUND])
     peers = make_client({"name": "c", "endpoints": ENDPOINTS, "cluster_size": 3})
     admission = Admission(
-        files, peers, service="es", version="4.1.4", is_manager=False, start_empty=True, check_mode=False
+        files, peers, service="es", version="4.1.4", is_manager=False, start_empty=True, is_dry_run=False
     )
     admission.decide(StartReason.RUNNING)
     assert admission.list_damaged() == ([] if is_back else [SOUND.place])
@@ -385,9 +385,9 @@ BAD_LEADER = make_cluster(FULL, FULL, corrupt=["n1"])
             make_case(OTHER, start_empty=True, cluster=TWO_STARTING), ALL_DOWN, "start-empty", id="only expected"
         ),
         pytest.param(
-            make_case(OTHER, start_empty=True, cluster=TWO_STARTING, is_check=True), ALL_DOWN, "", id="check mode"
+            make_case(OTHER, start_empty=True, cluster=TWO_STARTING, is_dry_run=True), ALL_DOWN, "", id="check mode"
         ),
-        pytest.param(make_case(OTHER, start_empty=True, is_check=True), ALL_DOWN, "start-empty", id="nobody comes"),
+        pytest.param(make_case(OTHER, start_empty=True, is_dry_run=True), ALL_DOWN, "start-empty", id="nobody comes"),
         pytest.param(make_case(LOST, occasion=RUNNING, start_empty=True), ALL_DOWN, "start-empty", id="kept down"),
         pytest.param(make_case(NEW_REPLICA), ALL_DOWN, "", id="a new replica outvotes nobody"),
         pytest.param(make_case(NEW, occasion=HOLD), ALL_DOWN, "", id="a restore brings its data"),
@@ -475,16 +475,16 @@ def test_a_restart_with_a_smaller_size_must_not_allow_two_leaders(occasion: Star
     assert find_refusal_code(case, [node(number, five) for number in range(1, 6)]) == code
 
 
-@pytest.mark.parametrize("is_check", [False, True])
-def test_a_migration_holds_a_node_that_cannot_start_and_its_dry_run_refuses_it(is_check: bool) -> None:
+@pytest.mark.parametrize("is_dry_run", [False, True])
+def test_a_migration_holds_a_node_that_cannot_start_and_its_dry_run_refuses_it(is_dry_run: bool) -> None:
     start = Start(
         SOUND,
         {"hold": "migrate", "is_playbooks_hold": True},
         occasion=StartReason.HOLD,
         obstacles=["port"],
-        is_check=is_check,
+        is_dry_run=is_dry_run,
     )
-    assert bool(decide(start)) == is_check
+    assert bool(decide(start)) == is_dry_run
 
 
 def test_a_node_whose_place_is_taken_names_the_host_to_switch_off() -> None:
@@ -522,7 +522,7 @@ def start_unseen(
     files = MagicMock(keeps_down=False, look=lambda _occasion: [own])
     files.find_peers.return_value = make_client({"endpoints": ENDPOINTS})
     files.pose_question.return_value = Question(3, 1, [], [], [], {})
-    options = {"service": "es", "version": "4.1.4", "is_manager": False, "start_empty": False, "check_mode": False}
+    options = {"service": "es", "version": "4.1.4", "is_manager": False, "start_empty": False, "is_dry_run": False}
     admission = Admission(files, None, survey=survey, **options)
     try:
         if enables:
@@ -567,7 +567,7 @@ def test_one_new_voter_of_a_manager_is_enough_to_check_its_boot(order: int) -> N
     nodes = [NEW, replace(NEW, place=place("10.0.0.2"), runs=True)][::order]
     files = MagicMock(keeps_down=True, look=lambda _occasion: nodes)
     files.find_peers.return_value = None
-    options = {"service": "es", "version": "4.1.4", "is_manager": True, "start_empty": False, "check_mode": False}
+    options = {"service": "es", "version": "4.1.4", "is_manager": True, "start_empty": False, "is_dry_run": False}
     with pytest.raises(ServiceError, match="cannot be enabled"):
         Admission(files, None, survey=Survey({"a": None}, "c"), **options).decide_boot()
 
@@ -584,7 +584,7 @@ def test_the_question_tells_of_the_other_nodes_of_a_manager(sibling: Node, has_d
     files = MagicMock(keeps_down=True, look=lambda _occasion: [NEW, replace(sibling, place=place("10.0.0.2"))])
     files.find_peers.return_value = None
     files.pose_question.return_value = Question(3, 2, [], [], [], {})
-    options = {"service": "es", "version": "4.1.4", "is_manager": True, "start_empty": False, "check_mode": False}
+    options = {"service": "es", "version": "4.1.4", "is_manager": True, "start_empty": False, "is_dry_run": False}
     with pytest.raises(Unanswered) as asked:
         Admission(files, None, survey=Survey(None, "c"), **options).decide(START)
     assert asked.value.question.has_data is has_data
@@ -594,7 +594,7 @@ def test_what_preflight_has_seen_replaces_the_look_at_the_other_hosts(monkeypatc
     monkeypatch.setattr(query, "ask", lambda *_asked: ALL_DOWN)
     files = MagicMock(keeps_down=False, look=lambda _occasion: [NEW])
     peers = make_client({"name": "c", "endpoints": ENDPOINTS, "data": {"n1": True, "n2": False}})
-    options = {"service": "es", "version": "4.1.4", "is_manager": False, "start_empty": False, "check_mode": False}
+    options = {"service": "es", "version": "4.1.4", "is_manager": False, "start_empty": False, "is_dry_run": False}
     with pytest.raises(ServiceError) as refusal:
         Admission(files, peers, survey=Survey({}, "c"), **options).decide(START)
     assert refusal.value.codes == ("start-empty",)

@@ -13,9 +13,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.stoppin
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 
 
-@pytest.mark.parametrize(("is_check", "override"), [(True, ""), (False, ""), (False, "orders")])
+@pytest.mark.parametrize(("is_dry_run", "override"), [(True, ""), (False, ""), (False, "orders")])
 def test_the_own_node_is_named_and_a_dry_run_stays_one(
-    monkeypatch: pytest.MonkeyPatch, is_check: bool, override: str
+    monkeypatch: pytest.MonkeyPatch, is_dry_run: bool, override: str
 ) -> None:
     context = TaskContext(as_node=AsNode("es1", is_decided=bool(override)))
     peers = ClusterClient(
@@ -25,9 +25,9 @@ def test_the_own_node_is_named_and_a_dry_run_stays_one(
     monkeypatch.setattr(as_node.conditions, "find_stopped_nodes", lambda *_of: [MagicMock(target=peers.targets[1])])
     monkeypatch.setattr(as_node.preparation.PlannedStop, "await_turn", MagicMock())
     monkeypatch.setattr(as_node.preparation, "prepare", prepare := MagicMock())
-    assert as_node.prepare(peers, Stop("es", ()), is_check=is_check) == {}
-    assert not as_node.prepare(peers, Stop("es", (frozenset(),)), is_check=is_check)["needs_password"]
+    assert as_node.prepare(peers, Stop("es", ()), is_dry_run=is_dry_run) == {}
+    assert not as_node.prepare(peers, Stop("es", (frozenset(),)), is_dry_run=is_dry_run)["needs_password"]
     planned, *_others, decide = prepare.call_args.args
-    assert (planned.is_check, planned.is_forced) == (is_check, bool(override))
+    assert (planned.is_dry_run, planned.is_forced) == (is_dry_run, bool(override))
     assert [target.host == "es1" for target in peers.targets] == [False, True]
     assert decide(lambda: ["a backlog"]) == ([] if override else ["a backlog"])

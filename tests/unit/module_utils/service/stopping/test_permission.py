@@ -138,8 +138,8 @@ def cluster(endpoints=DATABASES, **changes):
     return make_client({**given, **times, **changes})
 
 
-def permit(asked, members=NODE2, *, check_mode=False):
-    with permission.permit(asked, members, hold_s=10, check_mode=check_mode) as permitted:
+def permit(asked, members=NODE2, *, is_dry_run=False):
+    with permission.permit(asked, members, hold_s=10, is_dry_run=is_dry_run) as permitted:
         return permitted
 
 
@@ -149,11 +149,11 @@ def test_a_cluster_that_can_do_without_it(sweeps):
     assert len(sweeps[1]) > 1  # looked at for the whole settle time
 
 
-@pytest.mark.parametrize("check_mode", [False, True])
-def test_a_cluster_that_cannot(sweeps, check_mode):
+@pytest.mark.parametrize("is_dry_run", [False, True])
+def test_a_cluster_that_cannot(sweeps, is_dry_run):
     sweeps[0][:] = [ONE_DOWN]
     with pytest.raises(ServiceError) as refused:
-        permit(cluster(), check_mode=check_mode)
+        permit(cluster(), is_dry_run=is_dry_run)
     text = str(refused.value)
     for word in ("not stopped", "take down n2", "1 of 3 nodes would remain in sync", "cluster: {override: c}"):
         assert word in text
@@ -171,7 +171,7 @@ def test_before_every_stop_the_cluster_rests_however_short_the_settle_time_is(sw
     monkeypatch.setattr(permission, "REST_S", rest)
     sweeps[0][:] = [WHOLE]
     began = time.monotonic()
-    permit(cluster(settle=settle), check_mode=True)
+    permit(cluster(settle=settle), is_dry_run=True)
     assert len(sweeps[1]) == 1  # nothing is stopped
     permit(cluster(settle=settle))
     assert time.monotonic() - began >= max(settle, rest)
@@ -257,7 +257,7 @@ def test_endpoints_are_needed():
 
 def test_the_lease_is_taken_before_the_look_and_given_back_after(sweeps, lent):
     sweeps[0][:] = [WHOLE]
-    with permission.permit(cluster(DATABASES + MANAGERS), NODE2, hold_s=10, check_mode=False):
+    with permission.permit(cluster(DATABASES + MANAGERS), NODE2, hold_s=10, is_dry_run=False):
         assert [call[0] for call in lent.calls] == ["take"]
         assert lent.calls[0][1] >= 10 + 0.3 + 0.05
     assert lent.calls[-1] == ("back", "")
@@ -271,7 +271,7 @@ def test_the_lease_is_given_back_after_a_refusal_and_after_a_failure(sweeps, len
     sweeps[0][:] = [WHOLE]
     with (
         pytest.raises(KeyError),
-        permission.permit(cluster(DATABASES + MANAGERS), NODE2, hold_s=10, check_mode=False),
+        permission.permit(cluster(DATABASES + MANAGERS), NODE2, hold_s=10, is_dry_run=False),
     ):
         raise KeyError
     assert lent.calls[-1] == ("back", "")
@@ -297,7 +297,7 @@ def test_managers_that_know_no_leases_are_told_of(sweeps, lent):
 
 def test_check_mode_takes_no_lease_and_breaks_none(sweeps, lent):
     sweeps[0][:] = [WHOLE]
-    permit(cluster(DATABASES + MANAGERS, break_lease="him"), check_mode=True)
+    permit(cluster(DATABASES + MANAGERS, break_lease="him"), is_dry_run=True)
     assert lent.calls == []
 
 
@@ -321,7 +321,7 @@ def boottime(monkeypatch):
 
 def test_a_stop_that_follows_the_decision_at_once_renews_the_lease_and_looks_no_more(sweeps, lent):
     sweeps[0][:] = [WHOLE]
-    with permission.permit(cluster(DATABASES + MANAGERS), NODE2, hold_s=10, check_mode=False) as permitted:
+    with permission.permit(cluster(DATABASES + MANAGERS), NODE2, hold_s=10, is_dry_run=False) as permitted:
         looks = len(sweeps[1])
         permitted.confirm()
         assert len(sweeps[1]) == looks
@@ -333,7 +333,7 @@ def test_a_stop_that_follows_the_decision_at_once_renews_the_lease_and_looks_no_
 @pytest.mark.usefixtures("lent")
 def test_after_a_pause_it_is_decided_again(sweeps, boottime, endpoints):
     sweeps[0][:] = [WHOLE]
-    with permission.permit(cluster(endpoints), NODE2, hold_s=10, check_mode=False) as permitted:
+    with permission.permit(cluster(endpoints), NODE2, hold_s=10, is_dry_run=False) as permitted:
         boottime.now += permission.FRESH_S + 1
         sweeps[0][:] = [ONE_DOWN]
         with pytest.raises(ServiceError, match=r"not stopped: .* 1 of 3 nodes would remain"):
@@ -346,7 +346,7 @@ def test_after_a_pause_it_is_decided_again(sweeps, boottime, endpoints):
 
 def test_without_managers_the_stop_is_claimed_and_the_cluster_asked_again(sweeps, claims):
     sweeps[0][:] = [WHOLE]
-    with permission.permit(cluster(), NODE2, hold_s=10, check_mode=False) as permitted:
+    with permission.permit(cluster(), NODE2, hold_s=10, is_dry_run=False) as permitted:
         claims[:] = [[Endpoint("10.0.0.3", 700)], [Endpoint("10.0.0.3", 700)], []]
         looks = len(sweeps[1])
         permitted.confirm()
@@ -363,7 +363,7 @@ def test_a_claim_that_a_node_does_not_see_is_none(sweeps, monkeypatch):
         permission, "Claim", lambda _own: SimpleNamespace(unseen=unseen, attempt=lambda _others: [], drop=list)
     )
     sweeps[0][:] = [WHOLE]
-    with permission.permit(cluster(), NODE2, hold_s=10, check_mode=False) as permitted:
+    with permission.permit(cluster(), NODE2, hold_s=10, is_dry_run=False) as permitted:
         with pytest.raises(
             ServiceError, match=r"700, so that another .* Allow TCP between the nodes from source ports"
         ):
@@ -375,7 +375,7 @@ def test_a_claim_that_a_node_does_not_see_is_none(sweeps, monkeypatch):
 
 def test_while_another_one_claims_nothing_is_stopped(sweeps, claims):
     sweeps[0][:] = [WHOLE]
-    with permission.permit(cluster(), NODE2, hold_s=10, check_mode=False) as permitted:
+    with permission.permit(cluster(), NODE2, hold_s=10, is_dry_run=False) as permitted:
         claims[:] = [[Endpoint("10.0.0.3", 700)]]
         with pytest.raises(lease.LeaseHeld, match=r"another stop is in progress, by es_service on 10\.0\.0\.3 \(n3\)"):
             permitted.confirm()
@@ -383,7 +383,7 @@ def test_while_another_one_claims_nothing_is_stopped(sweeps, claims):
 
 def test_a_lease_that_was_lost_is_taken_again_and_then_it_is_decided_again(sweeps, lent):
     sweeps[0][:] = [WHOLE]
-    with permission.permit(cluster(DATABASES + MANAGERS), NODE2, hold_s=10, check_mode=False) as permitted:
+    with permission.permit(cluster(DATABASES + MANAGERS), NODE2, hold_s=10, is_dry_run=False) as permitted:
         sweeps[0][:] = [ONE_DOWN]
         lent.renewals = iter([False])
         with pytest.raises(ServiceError, match="1 of 3 nodes would remain"):
@@ -397,7 +397,7 @@ def test_a_lease_that_was_lost_is_taken_again_and_then_it_is_decided_again(sweep
 
 def test_a_pause_while_the_lease_is_renewed(sweeps, lent, boottime):
     sweeps[0][:] = [WHOLE]
-    with permission.permit(cluster(DATABASES + MANAGERS), NODE2, hold_s=10, check_mode=False) as permitted:
+    with permission.permit(cluster(DATABASES + MANAGERS), NODE2, hold_s=10, is_dry_run=False) as permitted:
 
         def pause():
             boottime.now += permission.FRESH_S + 1
@@ -416,7 +416,7 @@ def test_a_refusal_of_each_last_look_is_not_called_a_pause(sweeps, monkeypatch):
 
     sweeps[0][:] = [WHOLE]
     monkeypatch.setattr(permission.Claim, "attempt", attempt)
-    with permission.permit(cluster(), NODE2, hold_s=10, check_mode=False) as permitted:
+    with permission.permit(cluster(), NODE2, hold_s=10, is_dry_run=False) as permitted:
         with pytest.raises(ServiceError) as refused:
             permitted.confirm()
         assert "no-majority" in refused.value.codes
@@ -424,7 +424,7 @@ def test_a_refusal_of_each_last_look_is_not_called_a_pause(sweeps, monkeypatch):
 
 def test_who_is_paused_again_and_again_does_not_stop(sweeps, lent, boottime):
     sweeps[0][:] = [WHOLE]
-    with permission.permit(cluster(DATABASES + MANAGERS), NODE2, hold_s=10, check_mode=False) as permitted:
+    with permission.permit(cluster(DATABASES + MANAGERS), NODE2, hold_s=10, is_dry_run=False) as permitted:
 
         def pauses():
             while True:
@@ -446,14 +446,14 @@ def test_answers_from_before_a_pause_are_old(monkeypatch, boottime):
 
     monkeypatch.setattr(peers.query, "ask", ask)
     with (
-        permission.permit(cluster(DATABASES + MANAGERS), NODE2, hold_s=10, check_mode=False) as permitted,
+        permission.permit(cluster(DATABASES + MANAGERS), NODE2, hold_s=10, is_dry_run=False) as permitted,
         pytest.raises(ServiceError, match="3 times the last check of the cluster was more than 5 s old"),
     ):
         permitted.confirm()
 
 
 def test_who_may_stop_in_any_case_confirms_nothing(sweeps, boottime):
-    with permission.permit(cluster(override="c"), NODE2, hold_s=10, check_mode=False) as permitted:
+    with permission.permit(cluster(override="c"), NODE2, hold_s=10, is_dry_run=False) as permitted:
         boottime.now += 1000
         permitted.confirm()
     assert sweeps[1] == []
@@ -669,7 +669,7 @@ class Restart:
         times = {"settle": 0.0, "wait": 5, "stall": 5, "calm": 0.0}
         cluster = make_client({"name": "c", "endpoints": endpoints, "cluster_size": size, "owner": "me", **times})
         cluster.alarm = self.calls.alarm
-        return permission.permit(cluster, stop(2), hold_s=hold_s, check_mode=check)
+        return permission.permit(cluster, stop(2), hold_s=hold_s, is_dry_run=check)
 
 
 @pytest.fixture
@@ -874,22 +874,22 @@ def write_steadily(monkeypatch: pytest.MonkeyPatch, describe: t.Callable[[int], 
     return clock
 
 
-@pytest.mark.parametrize("check_mode", [False, True])
-def test_a_follower_whose_log_stands_still_does_not_count(monkeypatch: pytest.MonkeyPatch, check_mode: bool) -> None:
+@pytest.mark.parametrize("is_dry_run", [False, True])
+def test_a_follower_whose_log_stands_still_does_not_count(monkeypatch: pytest.MonkeyPatch, is_dry_run: bool) -> None:
     write_steadily(monkeypatch, lambda end: (f"Master at={end}", f"Slave at={end}", "Slave at=999"))
     with pytest.raises(ServiceError, match=r"not caught up: n3.*check its disk.*\[behind]"):
-        permit(cluster(), check_mode=check_mode)
-    permit(cluster(), NODE3, check_mode=check_mode)
+        permit(cluster(), is_dry_run=is_dry_run)
+    permit(cluster(), NODE3, is_dry_run=is_dry_run)
 
 
-@pytest.mark.parametrize("check_mode", [False, True])
+@pytest.mark.parametrize("is_dry_run", [False, True])
 @pytest.mark.parametrize(("lag", "seconds"), [(0, 0), (100, 1)], ids=["idle", "busy"])
 def test_followers_that_keep_up_cost_no_more_than_the_settle_time(
-    monkeypatch: pytest.MonkeyPatch, lag: int, seconds: int, check_mode: bool
+    monkeypatch: pytest.MonkeyPatch, lag: int, seconds: int, is_dry_run: bool
 ) -> None:
     clock = write_steadily(monkeypatch, lambda end: (f"Master at={end}", *[f"Slave at={end - lag}"] * 2))
-    permit(cluster(settle=2.0), check_mode=check_mode)
-    assert clock.now == (seconds if check_mode else 2)
+    permit(cluster(settle=2.0), is_dry_run=is_dry_run)
+    assert clock.now == (seconds if is_dry_run else 2)
 
 
 def test_only_a_stuck_leader_itself_may_be_stopped(monkeypatch: pytest.MonkeyPatch) -> None:
