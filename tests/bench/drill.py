@@ -45,7 +45,7 @@ def export_latest(folder: Path) -> Path:
     return folder / "export"
 
 
-def run_drill(folder: Path) -> tuple[drill.Outcome, int]:
+def run_drill(folder: Path) -> tuple[drill.DrillOutcome, int]:
     """Return the outcome of a drill, and the bytes that have passed the loopback interface meanwhile."""
     given = stored_task.Access("orders", f"{folder}/repository.json")
     os.sync()

@@ -16,7 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.daemon import ProcessProvider
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Kind, Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Kind, ServiceOutcome
 
 LOOPBACK = {"0.0.0.0": "127.0.0.1"}
 SERVER = """
@@ -52,6 +52,6 @@ def serve(folder: Path, ip: str, *, reset: bool) -> t.Iterator[tuple[socket.sock
     with server, socket.create_connection((LOOPBACK.get(ip, ip), port), 30) as client:
         try:
             client.recv(1)
-            yield client, lambda: Control(running).stop(Outcome())
+            yield client, lambda: Control(running).stop(ServiceOutcome())
         finally:
             server.kill()

@@ -38,7 +38,7 @@ def stage(order: Order, blueprint: str, *, check: bool = False, **how: t.Any) ->
     return {"changed": progress is not None, "progress": progress}
 
 
-def describe(done: node_restore.Outcome) -> Result:
+def describe(done: node_restore.RestoreOutcome) -> Result:
     return {"changed": done.is_changed, "position": done.position, "previous": done.previous, "warnings": done.warnings}
 
 

@@ -94,7 +94,7 @@ def choose_steps(state: State, *, is_up: bool, runs: bool) -> Steps:
 
 
 @dataclass
-class Outcome:
+class ServiceOutcome:
     """The result of a task. ``before`` and ``after`` make its diff; ``answer`` is what the service answered.
 
     ``reload_needed``: how it differs from its files where a reload is enough. ``handed_over``: the report of

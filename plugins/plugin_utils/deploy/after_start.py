@@ -31,7 +31,7 @@ _FORMER_LOGIN = (
 _IDENTITY = ("CertificateFile", "CertificatePrivateKeyFile", "CertificatePrivateKeyPassword")
 
 
-class Outcome(t.NamedTuple):
+class AccessOutcome(t.NamedTuple):
     """``lines``: for the summary of the play. ``default_passwords``: the users that have it; None if not asked."""
 
     is_changed: bool = False
@@ -41,28 +41,28 @@ class Outcome(t.NamedTuple):
     failure: TaskFailure | None = None  # to raise after the lines
 
 
-def _update_access(action: Action) -> Outcome:
+def _update_access(action: Action) -> AccessOutcome:
     """Apply the inventory's users to an existing cluster. A failure waits for the summary of the play."""
     try:
         changes, problems = access.update(action, action.login)
     except EventStoreError as error:
         text = f"The hosts are deployed, but the users or the default ACL are not those of the inventory: {error}"
-        return Outcome(failure=TaskFailure(text, error.codes, error.remedies))
+        return AccessOutcome(failure=TaskFailure(text, error.codes, error.remedies))
     heading = "The hosts are deployed, but not everything was applied to the database:"
     failure = TaskFailure.of([problem.facts() for problem in problems], heading) if problems else None
     verb = "would be changed" if action._task.check_mode else "changed"
-    return Outcome(bool(changes), [f"Users {verb}: {'; '.join(changes)}"] if changes else [], failure=failure)
+    return AccessOutcome(bool(changes), [f"Users {verb}: {'; '.join(changes)}"] if changes else [], failure=failure)
 
 
-def finish_deployment(action: Action, *, has_quorum: bool, applies_access: bool = True) -> Outcome:
+def finish_deployment(action: Action, *, has_quorum: bool, applies_access: bool = True) -> AccessOutcome:
     """Finish the creation of a cluster, or else apply the inventory's users if ``applies_access``."""
     request = first_passwords.read_request(action)
     if request and request.is_new and action._task.check_mode:
         return _describe_dry_run(request)
     if not has_quorum or not admin_login.has_own_users(action.plan) or action.plan.get("is_unmanaged"):
-        return Outcome()
+        return AccessOutcome()
     if not (request and first_passwords.is_unfinished(action, request)):
-        return _update_access(action) if applies_access else Outcome()
+        return _update_access(action) if applies_access else AccessOutcome()
     # Before the password of admin, whose change tells a later run that nothing is left to do.
     is_acl_due = request.is_new or first_passwords.is_created_with_acl(action)
     lines = access.close(action, request.first_login) if is_acl_due else []
@@ -75,22 +75,22 @@ def finish_deployment(action: Action, *, has_quorum: bool, applies_access: bool 
         restarted = access.restart_leader(action)  # no application uses the cluster yet
         done = first_passwords.set_passwords(action, request)
     if not done:
-        return Outcome(bool(lines), lines)
+        return AccessOutcome(bool(lines), lines)
     names = ", ".join(sorted({change.partition(": ")[0] for change in done["changes"]}))
     if restarted:
         lines.append(f"Users and passwords set. {restarted} was restarted, because it had kept the old ones")
     elif names:
         lines.append(f"Users and passwords {'would be set' if action._task.check_mode else 'set'}: {names}")
     hints = new_secrets.describe(action)
-    return Outcome(bool(lines), [*lines, *hints], done["default_passwords"], has_restarted=bool(restarted))
+    return AccessOutcome(bool(lines), [*lines, *hints], done["default_passwords"], has_restarted=bool(restarted))
 
 
-def _describe_dry_run(request: first_passwords.Request) -> Outcome:
+def _describe_dry_run(request: first_passwords.PasswordRequest) -> AccessOutcome:
     if request.users is None or (request.keeps_first_password and not request.users):
-        return Outcome()
+        return AccessOutcome()
     if request.login.is_kept:
-        return Outcome(True, ["A password for admin would be generated, and kept on the hosts"])
-    return Outcome(True, ["The passwords of the inventory would be set"])
+        return AccessOutcome(True, ["A password for admin would be generated, and kept on the hosts"])
+    return AccessOutcome(True, ["The passwords of the inventory would be set"])
 
 
 def expects_first_quorum(action: Action) -> bool:
@@ -105,13 +105,13 @@ def expects_first_quorum(action: Action) -> bool:
     return len(running) >= action.plan["quorum_size"]
 
 
-def finish_restore(action: Action, again: Again) -> Outcome:
+def finish_restore(action: Action, again: Again) -> AccessOutcome:
     """Make sure that the run can log in to a restored database, and apply the inventory's users.
 
     ``again``: the command that finishes the restore after a failure. No other playbook may be able to log in.
     """
     if not admin_login.has_own_users(action.plan):
-        return Outcome()
+        return AccessOutcome()
     try:
         lines = _regain_login(action)
         changes = access.restore(action, action.login)
@@ -125,7 +125,7 @@ def finish_restore(action: Action, again: Again) -> Outcome:
             remedies=[remedy],
         ) from None
     lines += [f"Applied from the inventory: {'; '.join(changes)}"] if changes else []
-    return Outcome(bool(lines), lines)
+    return AccessOutcome(bool(lines), lines)
 
 
 def _require_kept_login(action: Action) -> None:

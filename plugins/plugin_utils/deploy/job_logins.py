@@ -46,8 +46,8 @@ def update_after_users(action: Action, changes: t.Iterable[str]) -> list[str]:
         try:
             if update(action, host):
                 lines.append(f"The scheduled scavenge on {host} {verb} the new login")
-        except ModuleFailed as failure:  # noqa: PERF203 -- each turn logs in
-            failures.append(f"{host}: {end_sentence(str(failure))}")
+        except ModuleFailed as error:  # noqa: PERF203 -- each turn logs in
+            failures.append(f"{host}: {end_sentence(str(error))}")
     is_new = f"{action.login.user}: password" in changes or admin_login.find_lasting(action) != action.login
     if failures and is_new and not action.is_dry_run:
         remedy = Remedy("When these hosts can be reached", Playbook("site"))

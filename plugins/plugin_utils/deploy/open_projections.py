@@ -24,7 +24,7 @@ from ..common.inventory_variables import Reader
 if t.TYPE_CHECKING:
     import ssl
 
-    from ...module_utils.cluster.admin.nodes import Target
+    from ...module_utils.cluster.gossip.view import Target
     from ...module_utils.config.plan_types import Plan
     from ...module_utils.config.state_types import DeployedServer, HostStates
 

@@ -117,7 +117,7 @@ def check_first_passwords(action: Action) -> t.Iterator[Problem]:
         yield _report(error)
 
 
-def _validate_users(action: Action, request: first_passwords.Request) -> None:
+def _validate_users(action: Action, request: first_passwords.PasswordRequest) -> None:
     """Raise ConfigError for what es_user would refuse."""
     password, entries = request.login.password, request.users
     spec = {_USERS: {"type": "list", "elements": "dict", "options": users.SPEC}}
@@ -140,7 +140,7 @@ def _validate_users(action: Action, request: first_passwords.Request) -> None:
             )
 
 
-def _require_administrator(request: first_passwords.Request, wanted: t.Sequence[users.Wanted]) -> None:
+def _require_administrator(request: first_passwords.PasswordRequest, wanted: t.Sequence[users.Wanted]) -> None:
     """Raise ConfigError if admin would get a password that nobody knows, and no other administrator a known one."""
     if request.login.user != OPS or request.login.password == PASSWORD:
         return

@@ -11,7 +11,7 @@ from pathlib import Path
 from ...module_utils.common.errors import EventStoreError
 from ...module_utils.database import backup_manifest
 from ...module_utils.recovery.restore.steps import node_restore
-from ...module_utils.recovery.restore.steps.node_restore import Look, Order, Outcome
+from ...module_utils.recovery.restore.steps.node_restore import Look, Order, RestoreOutcome
 from ..common.action import TaskFailure
 from ..common.terminal import show
 from ..recovery import transfer
@@ -63,9 +63,9 @@ class Copies:
                 self._copy_from(source, path, order)
         return source is not None
 
-    def put(self, order: Order, *, only_copies: bool = False) -> Outcome:
+    def put(self, order: Order, *, only_copies: bool = False) -> RestoreOutcome:
         """Do as ``node_restore.put_backup``. The backup comes from the controller if the host lacks it."""
-        return self._put(order, only_copies=only_copies) if self.send(order) else Outcome(is_changed=True)
+        return self._put(order, only_copies=only_copies) if self.send(order) else RestoreOutcome(is_changed=True)
 
     def _locate_here(self, order: Order) -> Path:
         return Path(self._directory, order.cluster["name"], order.backup)
@@ -86,7 +86,7 @@ class Copies:
     def _copy_from(self, source: transfer.Source, path: str, order: Order) -> None:
         transfer.Machine(self._task).receive(source, path, _locate_there(order), order.data, order.index or None)
 
-    def _put(self, order: Order, *, only_copies: bool) -> Outcome:
+    def _put(self, order: Order, *, only_copies: bool) -> RestoreOutcome:
         return self._task.call(node_restore.restore_backup, order, only_copies=only_copies, check=self._task.is_dry_run)
 
 
@@ -134,7 +134,7 @@ class WindowsCopies(Copies):
         with self._task.open_windows() as host:
             backups.send_backup(host, self._locate_here(order), path, order.cluster["name"], owner)
 
-    def _put(self, order: Order, *, only_copies: bool) -> Outcome:
+    def _put(self, order: Order, *, only_copies: bool) -> RestoreOutcome:
         from ..windows import restore
 
         with self._task.open_windows() as host:

@@ -77,7 +77,9 @@ def leave_out(task: Task, *, playbook: str, declared: list[str]) -> None:
     if not declared and not probes.silent:
         return
     given = Given(task.variables["hostvars"][next(iter(plan["hosts"]))].get, passed=())
-    request = lost.Request(playbook, declared, list_typed(playbook, given), task.variables["ansible_play_hosts_all"])
+    request = lost.PlaybookRun(
+        playbook, declared, list_typed(playbook, given), task.variables["ansible_play_hosts_all"]
+    )
 
     def is_settled(members: t.Sequence[MemberFacts]) -> bool:
         is_refused = isinstance(lost.decide(plan, request, probes, members), Problem)

@@ -133,7 +133,7 @@ def _observe(task: Task, looks: HostStates, request: steps.Request, *, is_stoppe
 
 def conclude(task: Task, sites: Sites, request: steps.Request, *, is_stopped: bool) -> StepResult:
     """Do the part of ``decide`` that follows the refusals."""
-    now = notes.need(OBSERVED.of(t.cast("nodes.Node", sites.best).host)).time
+    now = notes.need(OBSERVED.of(t.cast("nodes.FailoverNode", sites.best).host)).time
     made = decision.make(sites, request, _UNIX_EPOCH + int(now * SECOND))
     notes.keep(DECISION, made)
     if not is_stopped:

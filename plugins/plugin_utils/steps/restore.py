@@ -46,7 +46,7 @@ def require_hosts(task: Task) -> None:
     silent = {host: why for host in request.hosts if (why := get_host_state(hostvars[host]).get("silent"))}
     if silent:
         typed = list_typed("restore", Given(hostvars[task.host].get, passed=()))
-        asked = lost.Request("restore", list(request.lost_hosts), typed, list(request.hosts))
+        asked = lost.PlaybookRun("restore", list(request.lost_hosts), typed, list(request.hosts))
         found = lost.decide(task.plan, asked, lost.Probes(silent, [], []), members=[])
         if isinstance(found, Problem):
             raise TaskFailure.of([found.facts()])

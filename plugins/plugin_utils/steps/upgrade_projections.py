@@ -20,7 +20,7 @@ from ...module_utils.deploy.upgrade.note import Note, format_note, parse_note
 from ...module_utils.deploy.upgrade.projection_pause import BY_HAND, ProjectionPause
 from ...module_utils.host.coordination import ModuleFailed
 from ...module_utils.recovery.migration import queries
-from ...module_utils.recovery.migration.hosts import Login, Node, Request
+from ...module_utils.recovery.migration.hosts import HttpRequest, Login, MigrationNode
 from ...module_utils.service.units.planned import locate_data
 from ..common.remote.logins import visit_host
 from ..common.terminal import show
@@ -130,7 +130,7 @@ def send_to_leader(run: UpgradeRun, method: str, path: str) -> tuple[int, str]:
     leader = run.connect().find_leader()
     if leader is None:
         return 0, "no node is leader"
-    admin, requests = run.task.login, [Request(method, path)]
+    admin, requests = run.task.login, [HttpRequest(method, path)]
     login = Login(admin.user, admin.password or default_password.PASSWORD)
     host = leader.name.partition("/")[0]
     machine = run.plan["hosts"][host]
@@ -141,7 +141,7 @@ def send_to_leader(run: UpgradeRun, method: str, path: str) -> tuple[int, str]:
                 run.task, host, queries.ask, address, login, requests, check=run.task.is_dry_run
             )[0]
         place = locate_data(machine["nodes"][0])
-        node = Node(leader.name, machine["nodes"][0]["config"], place.db, place.index, address)
+        node = MigrationNode(leader.name, machine["nodes"][0]["config"], place.db, place.index, address)
         with visit_host(run.task, host) as visitor, migration.open_source(visitor, node, lambda: login) as source:
             return source.ask(requests)[0]
     except (ModuleFailed, AnsibleError, HostError) as error:

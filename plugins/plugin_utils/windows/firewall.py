@@ -10,7 +10,7 @@ from ...module_utils.common.errors import HostError, Problem
 from ...module_utils.config import windows_firewall
 from ...module_utils.config.plan_types import MachinePlan, Plan, list_machine_servers
 from ...module_utils.host.windows import answers, script
-from ...module_utils.service.states import Outcome, State
+from ...module_utils.service.states import ServiceOutcome, State
 from ..common.windows_host import WindowsHost
 from .servers import Server, find_listeners
 
@@ -48,7 +48,7 @@ def bring_for_service(
 
 def _set_rules(host: WindowsHost, prefix: str, planned: t.Mapping[str, windows_firewall.Rule]) -> dict[str, t.Any]:
     """Bring the two rules with this prefix to the planned ones, and return the result of the task."""
-    names, result = windows_firewall.name_rules(script.check_service_name(prefix)), Outcome()
+    names, result = windows_firewall.name_rules(script.check_service_name(prefix)), ServiceOutcome()
     found = _read(host, names)
     wanted = {name: _keep_used_ports(host, rule, found.get(name.lower())) for name, rule in planned.items()}
     for_peers = names[0]
@@ -105,7 +105,7 @@ def _change(
     name: str,
     found: windows_firewall.Rule | None,
     wanted: windows_firewall.Rule | None,
-    result: Outcome,
+    result: ServiceOutcome,
 ) -> None:
     if found == wanted:
         return

@@ -103,7 +103,7 @@ class InstalledManager(WindowsService):
             problems += self.cluster.find_restart_obstacles()
         return problems
 
-    def begin(self, result: states.Outcome, permitted: Permission) -> None:
+    def begin(self, result: states.ServiceOutcome, permitted: Permission) -> None:
         super().begin(result, permitted)
         if not result.seen:
             self._wait_until_in_sync(was_started=True)

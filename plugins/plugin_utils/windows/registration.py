@@ -33,7 +33,7 @@ class Registration:
     """The settings of one service. Each method compares first, and notes what it changes in ``result``."""
 
     def __init__(
-        self, host: WindowsHost, server: servers.Server, params: t.Mapping[str, t.Any], result: states.Outcome
+        self, host: WindowsHost, server: servers.Server, params: t.Mapping[str, t.Any], result: states.ServiceOutcome
     ) -> None:
         self._host, self._server, self._params, self._result = host, server, params, result
         self._name: str = params["name"]
@@ -237,7 +237,7 @@ class KeptRegistration(Registration):
     """The settings of a service that the task only names. It changes the start mode, and nothing else."""
 
     def __init__(
-        self, host: WindowsHost, server: servers.Server, params: t.Mapping[str, t.Any], result: states.Outcome
+        self, host: WindowsHost, server: servers.Server, params: t.Mapping[str, t.Any], result: states.ServiceOutcome
     ) -> None:
         super().__init__(host, server, params, result)
         before, enabled = server.found.settings.start_mode, params["enabled"]

@@ -40,7 +40,7 @@ if t.TYPE_CHECKING:
 class ForeignService:
     """A service that this collection did not create. Only its start mode is changed, and whether it runs."""
 
-    def __init__(self, host: WindowsHost, name: str, timeout_s: float, result: states.Outcome) -> None:
+    def __init__(self, host: WindowsHost, name: str, timeout_s: float, result: states.ServiceOutcome) -> None:
         self._host, self._timeout_s, self._result = host, timeout_s, result
         self.name = script.check_text(name, where="replaces")
 

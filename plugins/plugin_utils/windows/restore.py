@@ -19,7 +19,7 @@ from ...module_utils.database.data_directory import MARK, is_known_file
 from ...module_utils.recovery.backup import catalog
 from ...module_utils.recovery.restore.choice.sources import LogQuery
 from ...module_utils.recovery.restore.steps import node_restore
-from ...module_utils.recovery.restore.steps.node_restore import Look, Order, Outcome
+from ...module_utils.recovery.restore.steps.node_restore import Look, Order, RestoreOutcome
 from ...module_utils.service.starting import holds
 from ...module_utils.service.starting.place import make_place
 from ..common.windows_host import WindowsHost
@@ -39,7 +39,7 @@ def look(host: WindowsHost, query: LogQuery, orders: t.Sequence[Order]) -> Look:
         return Look(catalog.describe(WindowsStore.open(mirror, query.path, query.cluster)))
 
 
-def restore_backup(host: WindowsHost, order: Order, *, only_copies: bool = False) -> Outcome:
+def restore_backup(host: WindowsHost, order: Order, *, only_copies: bool = False) -> RestoreOutcome:
     with _open_target(host, order) as (mirror, target):
         done = node_restore.put_backup(target, only_copies=only_copies, check=host.is_dry_run)
         return done._replace(previous=mirror.translate(done.previous))

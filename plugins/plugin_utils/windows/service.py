@@ -114,7 +114,7 @@ class WindowsService:
         self._is_node = params["kind"] == Kind.DATABASE
         # A node exits with 0 to truncate its log, and Windows does not restart a service after that exit code.
         self._restarts_left = server_traits.traits(params["version"]).truncations if self._is_node else 0
-        self._result = states.Outcome()
+        self._result = states.ServiceOutcome()
         self._registration = Registration(host, self._server, params, self._result)
         self._is_new = False
         self._peers: ClusterClient | None = None
@@ -177,18 +177,18 @@ class WindowsService:
             return problems
         return [*problems, f"the program {self._program} does not exist"]
 
-    def prepare(self, _result: states.Outcome, *, present: bool | None) -> None:
+    def prepare(self, _result: states.ServiceOutcome, *, present: bool | None) -> None:
         if present:
             self._require_wrapper()
             self._missing_rights = self._registration.missing_rights(self._files.planned)
             self._install(self._server.found, then_start=self._steps.starts and self._can_start_with_installer())
 
-    def permit(self, _result: states.Outcome, stop: Stop) -> t.ContextManager[permission.Permission]:
+    def permit(self, _result: states.ServiceOutcome, stop: Stop) -> t.ContextManager[permission.Permission]:
         self._refuse_dependants()
         self._result.warnings += self._node_files.warnings
         return guard.permit(self._host, self._peers, stop, hold_s=2 * self._timeout_s)
 
-    def take_down(self, _result: states.Outcome, permitted: permission.Permission) -> None:
+    def take_down(self, _result: states.ServiceOutcome, permitted: permission.Permission) -> None:
         self._grant_rights()
         running, self._running = self._running, None
         if running:
@@ -196,7 +196,7 @@ class WindowsService:
         elif self._server.found.runs and not self._host.is_dry_run:
             self._stop_failed()
 
-    def begin(self, result: states.Outcome, permitted: permission.Permission) -> None:
+    def begin(self, result: states.ServiceOutcome, permitted: permission.Permission) -> None:
         self._grant_rights()
         if self._steps.stops and not self._host.is_dry_run:
             self._refuse_taken(self._files.planned)
@@ -210,7 +210,7 @@ class WindowsService:
         if self.admission.may_discard:
             self.admission.wait_until_joined(self._explain_exit, self._watch_work())
 
-    def settle(self, result: states.Outcome, state: State) -> None:
+    def settle(self, result: states.ServiceOutcome, state: State) -> None:
         self._grant_rights()
         if self._steps.ends and not self._steps.stops:
             self._warn_of_orphans(self._files.planned)

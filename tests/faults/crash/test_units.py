@@ -10,7 +10,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import replacement
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd, unit_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import ServiceOutcome
 from tests.faults.crash.changes import check_cuts, read
 from tests.faults.crash.disks import Disks
 
@@ -47,7 +47,7 @@ def test_a_service_stays_installed_and_stays_removed(disks: Disks, link: Path) -
 
         def install(is_present: bool = is_present) -> None:
             unit_files.SystemdProvider(NODE).install(
-                Outcome(), present=is_present, enabled=is_present, is_dry_run=False
+                ServiceOutcome(), present=is_present, enabled=is_present, is_dry_run=False
             )
 
         check_cuts(disks, install, lambda: read(unit))
@@ -61,7 +61,7 @@ def test_the_unit_of_a_package_stays_barred_and_stays_released(disks: Disks, lin
     for may_start in (False, True):
 
         def install(may_start: bool = may_start) -> None:
-            replacement.OthersProvider(NODE).install(Outcome(), enabled=may_start, is_dry_run=False)
+            replacement.OthersProvider(NODE).install(ServiceOutcome(), enabled=may_start, is_dry_run=False)
 
         check_cuts(disks, install, lambda: read(bar))
         assert (bar.exists(), link.is_symlink()) == (not may_start, may_start)

@@ -50,8 +50,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migrat
     OLD,
     Answer,
     Gossip,
+    HttpRequest,
     Login,
-    Request,
     SourceChanged,
     Stalled,
 )
@@ -268,9 +268,9 @@ class Migration:
 
     # -- the playbook --------------------------------------------------------------------------------------------------
 
-    def describe(self, node: Node) -> hosts.Node:
+    def describe(self, node: Node) -> hosts.MigrationNode:
         hold = holds.read_hold(node.config)
-        return hosts.Node(
+        return hosts.MigrationNode(
             f"{node.host}/database",
             node.config,
             node.db,
@@ -410,7 +410,7 @@ class _Hangs(BaseException):
 
 
 class ModelSource:
-    def __init__(self, edge: ModelHosts, node: hosts.Node) -> None:
+    def __init__(self, edge: ModelHosts, node: hosts.MigrationNode) -> None:
         self._edge, self._world, self._node = edge, edge.world, node
 
     def list_log(self, *, is_stopped: bool = False) -> Listing:
@@ -445,10 +445,10 @@ class ModelSource:
             self._world.sent += part.length * self._node.host.startswith(OLD)
             yield self._read(part)
 
-    def ask(self, requests: t.Sequence[Request]) -> list[Answer]:
+    def ask(self, requests: t.Sequence[HttpRequest]) -> list[Answer]:
         return list(map(self._answer, requests))
 
-    def _answer(self, request: Request) -> Answer:
+    def _answer(self, request: HttpRequest) -> Answer:
         if request.path == "/info":
             return Answer(200, json.dumps({"state": "initializing" if self._world.happen("opening") else "unknown"}))
         require(self._world.nodes[self._node.host] is self._world.old.leader, "a request went to a follower")
@@ -489,10 +489,10 @@ class ModelHosts:
     def show(self, line: str) -> None:
         self.world.lines.append(line)
 
-    def locate(self, node: hosts.Node) -> Receiver:
+    def locate(self, node: hosts.MigrationNode) -> Receiver:
         return node.locate_files(self._held.get(node.host, ""))
 
-    def describe_software(self, _node: hosts.Node) -> Software:
+    def describe_software(self, _node: hosts.MigrationNode) -> Software:
         return Software("", "26.1.0")
 
     def read_client_settings(self) -> ClientSettings:
@@ -545,11 +545,11 @@ class ModelHosts:
         finally:
             self.world.machines.kill_after(None)
 
-    def open_source(self, node: hosts.Node) -> t.ContextManager[ModelSource]:
+    def open_source(self, node: hosts.MigrationNode) -> t.ContextManager[ModelSource]:
         self._reach(node.host)
         return contextlib.nullcontext(ModelSource(self, node))
 
-    def send(self, source: hosts.Source, node: hosts.Node, files: t.Mapping[str, t.Sequence[Part]]) -> None:
+    def send(self, source: hosts.Source, node: hosts.MigrationNode, files: t.Mapping[str, t.Sequence[Part]]) -> None:
         with self._use_disk(node.host):
             for name, parts in files.items():
                 Path(node.db, ".migration-incoming", name).write_bytes(b"".join(source.read(parts)))

@@ -499,7 +499,9 @@ class _Promotion(_Action, es_step.ActionModule):  # type: ignore[misc]  # its st
             answer: Values = {"runs": node.runs, "state": gossip.find_state(cluster, node) if node.runs else ""}
             answer["leader"] = cluster.leader.host if node.runs and cluster.leader else ""
             is_to_vote = host in self._run.product.planned_voters
-            found.append(nodes.Node(host, is_to_vote, node.is_voter, log, cluster.size, is_held=bool(hold), **answer))
+            found.append(
+                nodes.FailoverNode(host, is_to_vote, node.is_voter, log, cluster.size, is_held=bool(hold), **answer)
+            )
         divided = sites.divide(found, ())
         request = steps.Request(NAME, cluster.size, self.plan["lost"], typed={"stop_cluster": NAME})
         _refuse(filter(None, [refusals.find_refusal(divided, request)]))

@@ -248,7 +248,7 @@ def test_an_old_node_on_windows_is_counted_and_guarded_in_the_same_way(world: Mi
     host.open_for_writing("d:\\db\\writer.chk")
     host.add({"d:\\db\\writer.chk": (db / "writer.chk").read_bytes()})
     with open_mirror(host) as mirror:
-        source = WindowsSource(mirror, hosts.Node("old1/database", "", "d:\\db", ""), mock.Mock())
+        source = WindowsSource(mirror, hosts.MigrationNode("old1/database", "", "d:\\db", ""), mock.Mock())
         assert source.count_later_events(fork) == 2
         with pytest.raises(ServiceError, match="still writes"):
             source.list_log(is_stopped=True)

@@ -51,7 +51,7 @@ def test_the_login_stays_with_the_local_backups(
 
 
 def test_an_export_needs_the_password_in_the_inventory(monkeypatch: pytest.MonkeyPatch) -> None:
-    known = kept_secrets.Survey("cluster1", ["es1"], Secrets("admin", "generated").format())
+    known = kept_secrets.SecretsSurvey("cluster1", ["es1"], Secrets("admin", "generated").format())
     monkeypatch.setattr(kept_secrets, "survey", lambda _action: known)
     monkeypatch.setattr(new_secrets, "describe", lambda _action: ["To see the login"])
 

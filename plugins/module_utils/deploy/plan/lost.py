@@ -22,7 +22,7 @@ LOST = "lost"
 
 
 @dataclass(frozen=True)
-class Request:
+class PlaybookRun:
     """A run of a playbook. ``typed``: its other options; ``lost``: names or addresses.
 
     ``hosts``: those that --limit has left.
@@ -60,7 +60,7 @@ def list_lost(plan: t.Mapping[str, t.Any]) -> list[str]:
     return list(plan.get(LOST, ()))
 
 
-def decide(plan: Plan, request: Request, probes: Probes, members: t.Sequence[MemberFacts]) -> list[str] | Problem:
+def decide(plan: Plan, request: PlaybookRun, probes: Probes, members: t.Sequence[MemberFacts]) -> list[str] | Problem:
     """Return the machines that a playbook leaves out, or why it must not begin. ``members``: the nodes in gossip."""
     refusal = _check_names(plan, request)
     if refusal:
@@ -76,17 +76,17 @@ def decide(plan: Plan, request: Request, probes: Probes, members: t.Sequence[Mem
     )
 
 
-def awaits_gossip(plan: Plan, request: Request, probes: Probes, members: t.Sequence[MemberFacts]) -> bool:
+def awaits_gossip(plan: Plan, request: PlaybookRun, probes: Probes, members: t.Sequence[MemberFacts]) -> bool:
     """Tell whether a refusal ends once the nodes have noticed that the silent ones are dead, which takes seconds."""
     return not isinstance(decide(plan, request, probes, [member for member in members if member["answers"]]), Problem)
 
 
-def _is_new(plan: Plan, request: Request, probes: Probes, host: str) -> bool:
+def _is_new(plan: Plan, request: PlaybookRun, probes: Probes, host: str) -> bool:
     """Tell whether a new machine has the name of a lost one, and is to get its node."""
     return request.rules.replaces_hosts and host not in probes.silent and not plan["hosts"][host]["leaving"]
 
 
-def _check_names(plan: Plan, request: Request) -> Problem | None:
+def _check_names(plan: Plan, request: PlaybookRun) -> Problem | None:
     if request.lost and LOST not in request.rules.options:
         return Problem(
             "lost-unknown",
@@ -102,7 +102,7 @@ def _check_names(plan: Plan, request: Request) -> Problem | None:
     return Problem("lost-unknown", text, "Nothing was changed. Use the names of the inventory, with commas")
 
 
-def _check_silent(plan: Plan, request: Request, probes: Probes) -> Problem | None:
+def _check_silent(plan: Plan, request: PlaybookRun, probes: Probes) -> Problem | None:
     """Refuse machines that do not answer and are not declared lost."""
     silent = [host for host in probes.silent if host not in request.lost]
     if not silent:
@@ -119,7 +119,7 @@ def _check_silent(plan: Plan, request: Request, probes: Probes) -> Problem | Non
 
 
 def _check_gone(
-    plan: Plan, request: Request, lost: t.Sequence[str], probes: Probes, members: t.Sequence[MemberFacts]
+    plan: Plan, request: PlaybookRun, lost: t.Sequence[str], probes: Probes, members: t.Sequence[MemberFacts]
 ) -> Problem | None:
     """Refuse a lost machine whose node runs, or would start with the next boot."""
     if request.rules.fails_over:
@@ -148,7 +148,9 @@ def _check_gone(
     return Problem("lost-node-runs", f"declared lost, but {what}", hint, ", ".join(there), remedies)
 
 
-def _check_old_site(plan: Plan, request: Request, reached: t.Sequence[str], alive: t.Container[str]) -> Problem | None:
+def _check_old_site(
+    plan: Plan, request: PlaybookRun, reached: t.Sequence[str], alive: t.Container[str]
+) -> Problem | None:
     """Refuse to promote beside nodes that could be stopped. The fence is for those that cannot, or start later."""
     running = [host for host in reached if host in alive]
     if not running:
@@ -175,7 +177,7 @@ def _find_running_machines(plan: Plan, members: t.Sequence[MemberFacts]) -> set[
     return found | {member["host"] for member in alive}
 
 
-def _check_majority(plan: Plan, request: Request, lost: t.Sequence[str]) -> Problem | None:
+def _check_majority(plan: Plan, request: PlaybookRun, lost: t.Sequence[str]) -> Problem | None:
     left = [name for name in list_voting_nodes(plan) if name.partition("/")[0] not in lost]
     if len(left) >= plan["quorum_size"]:
         return None
@@ -193,13 +195,13 @@ def _check_majority(plan: Plan, request: Request, lost: t.Sequence[str]) -> Prob
     return Problem("majority-lost", text, hint, remedies=remedies)
 
 
-def _may_promote(plan: Plan, request: Request, lost: t.Sequence[str]) -> bool:
+def _may_promote(plan: Plan, request: PlaybookRun, lost: t.Sequence[str]) -> bool:
     """Tell whether replicas are left. For playbook promote, the inventory may call them voters already."""
     left = [machine for host, machine in plan["hosts"].items() if host not in lost]
     return any(node["role"] != "voting" or request.rules.fails_over for machine in left for node in machine["nodes"])
 
 
-def _check_limit(plan: Plan, request: Request, lost: t.Sequence[str]) -> Problem | None:
+def _check_limit(plan: Plan, request: PlaybookRun, lost: t.Sequence[str]) -> Problem | None:
     """Refuse a --limit that leaves only lost machines, or keeps a restore of all from looking at a lost one."""
     present = [host for host in plan["hosts"] if host not in lost]
     if lost and not any(host in request.hosts for host in present):
@@ -213,7 +215,7 @@ def _check_limit(plan: Plan, request: Request, lost: t.Sequence[str]) -> Problem
     return Problem("lost-node-runs", text, "Nothing was changed", ", ".join(unasked), [remedy])
 
 
-def _check_successor(plan: Plan, request: Request, lost: t.Sequence[str]) -> Problem | None:
+def _check_successor(plan: Plan, request: PlaybookRun, lost: t.Sequence[str]) -> Problem | None:
     """Refuse playbook replace if no machine is there to take the place of a lost one."""
     staying = [host for host in lost if not plan["hosts"][host]["leaving"]]
     if not request.rules.replaces_hosts or not staying or len(staying) < len(request.lost):

@@ -63,7 +63,7 @@ class Setup(t.NamedTuple):
     is_single: bool = False
 
 
-class Outcome(t.NamedTuple):
+class DrillOutcome(t.NamedTuple):
     """The last ``event`` that the node has served, its Unix time, and the estimate for a restore on an empty host.
 
     ``old_events``: how many it has found through the stored index. ``warning``: why it has not used one.
@@ -135,7 +135,7 @@ def _require_memory(needed: int) -> None:
         raise ServiceError(problem, hint="No node was started. This says nothing about the backups")
 
 
-def run(reader: StoredReader, setup: Setup, planning_s: float = 0.0, read_back: Work | None = None) -> Outcome:
+def run(reader: StoredReader, setup: Setup, planning_s: float = 0.0, read_back: Work | None = None) -> DrillOutcome:
     """Update the copy, and start a node with it. Raise CorruptionError only if the repository is to blame.
 
     ``planning_s``: how long it has taken to find the log, which a restore does twice: to plan, and to download.
@@ -179,7 +179,7 @@ def _update_copy(copy: StoredCopy, setup: Setup, state: _State) -> _State:
     return state
 
 
-def _test_copy(reader: StoredReader, copy: StoredCopy, setup: Setup, state: _State) -> Outcome:
+def _test_copy(reader: StoredReader, copy: StoredCopy, setup: Setup, state: _State) -> DrillOutcome:
     """Start a node with the copy. If that fails, rule out this host and the copy before the repository is blamed."""
     with reader.files.downloader.open_preview() as directory:
         positions = reader.read_checkpoints(directory)
@@ -226,7 +226,7 @@ def _advise_new_index(cluster: str, host: str, setup: Setup) -> Remedy:
     return Remedy("To rebuild it, and back the node up again", stop, move, Playbook("start", limit=[host]), *again)
 
 
-def _attempt(reader: StoredReader, copy: StoredCopy, setup: Setup, positions: t.Mapping[str, int]) -> Outcome:
+def _attempt(reader: StoredReader, copy: StoredCopy, setup: Setup, positions: t.Mapping[str, int]) -> DrillOutcome:
     """Start a node once, and read events from it. ``restore_s`` of the outcome is only the time of that start."""
     scratch = setup.directory / "node"
     trial_start.clear(scratch)
@@ -246,7 +246,7 @@ def _attempt(reader: StoredReader, copy: StoredCopy, setup: Setup, positions: t.
     if of_client and of_client.position != sample.last.position:
         event += ", followed by events of projections or the server"
     event_time = (sample.last.time - UNIX_EPOCH) / SECOND
-    return Outcome(event, event_time, seconds, has_read_stream or bool(old_events), old_events, warning)
+    return DrillOutcome(event, event_time, seconds, has_read_stream or bool(old_events), old_events, warning)
 
 
 def _estimate_download(reader: StoredReader, copy: StoredCopy, state: _State, read_back: Work) -> float:

@@ -16,7 +16,7 @@ from ..backup import catalog, download, lookup, store
 from ..repository.log_name import LogName
 from ..repository.storage import Repository
 from ..restore.choice import losses, target_choice
-from ..restore.choice.candidates import Survey, find_last_client_event
+from ..restore.choice.candidates import OfferSurvey, find_last_client_event
 from ..restore.choice.sources import LogQuery
 from ..restore.staging import blueprint
 from ..restore.staging.blueprint import Blueprint
@@ -130,12 +130,12 @@ class Chooser:
         """Return the backups of this host, or the downloaded ones."""
         return self._places[place].open_store()
 
-    def _survey(self, place: str) -> Survey:
+    def _survey(self, place: str) -> OfferSurvey:
         """Find the point, or the end of the backup, in the logs of this host or in the downloaded ones."""
         return cut_task.survey(self._places[place]._replace(backup=self._name))["survey"]
 
     @functools.cached_property
-    def surveys(self) -> dict[str, Survey]:
+    def surveys(self) -> dict[str, OfferSurvey]:
         """The surveys by place. This host is read only if needed, because its data disk may have failed."""
         return {_THIS_HOST: self._survey(_THIS_HOST)}
 

@@ -12,7 +12,7 @@ from .sites import Sites, list_returned
 if t.TYPE_CHECKING:
     from ...common.errors import Problem
     from ..restore.choice.candidates import CutFacts
-    from .nodes import Node
+    from .nodes import FailoverNode
     from .steps import Fork, Request, Step
 
 
@@ -43,7 +43,7 @@ class Decision:
 
 def make(sites: Sites, request: Request, now: int) -> Decision:
     """Decide for sites that have a log to go on with. ``now``: in ticks, by the clock of the host with the best one."""
-    best, everyone = t.cast("Node", sites.best), [*sites.current, *sites.returning]
+    best, everyone = t.cast("FailoverNode", sites.best), [*sites.current, *sites.returning]
     is_full_stop = steps.needs_full_stop(sites, request)
     fork = steps.plan_fork(sites, now) if is_full_stop else None
     corrupt = steps.list_left_stopped(sites, request)
@@ -68,5 +68,5 @@ def make(sites: Sites, request: Request, now: int) -> Decision:
     )
 
 
-def _list_hosts(nodes: t.Iterable[Node]) -> list[str]:
+def _list_hosts(nodes: t.Iterable[FailoverNode]) -> list[str]:
     return [node.host for node in nodes]

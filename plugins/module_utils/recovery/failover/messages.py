@@ -12,7 +12,7 @@ from ...database.lineage import History
 from ...database.log import messages
 from ...deploy.plan.clients import describe_connection
 from ...deploy.plan.lost import list_lost
-from .nodes import PLAYBOOK, Node, join_hosts
+from .nodes import PLAYBOOK, FailoverNode, join_hosts
 from .sites import Sites, rank
 
 if t.TYPE_CHECKING:
@@ -58,7 +58,7 @@ def format_steps(sites: Sites, steps: t.Sequence[Step], *, is_full_stop: bool, f
     return [*numbered, room] if tight else numbered
 
 
-def advise_repair(stopped: t.Iterable[Node]) -> list[str]:
+def advise_repair(stopped: t.Iterable[FailoverNode]) -> list[str]:
     """Say how the corrupt nodes that a run leaves stopped get back into the cluster."""
     lines = []
     for node in stopped:

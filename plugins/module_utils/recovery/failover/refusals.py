@@ -15,7 +15,7 @@ from ...database import identity
 from ...database.log.points import format_second
 from ...deploy.plan.lost import LOST, list_lost
 from ...deploy.upgrade import support
-from .nodes import PLAYBOOK, Node, join_hosts
+from .nodes import PLAYBOOK, FailoverNode, join_hosts
 from .sites import Sites, is_only_marked
 from .steps import Request, list_promoted, needs_full_stop, plan_fork
 
@@ -84,7 +84,7 @@ def repeat(request: Request, **more: str) -> Playbook:
     return Playbook(PLAYBOOK, {name: value for name, value in given.items() if value})
 
 
-def advise_to_give_up(request: Request, nodes: t.Sequence[Node]) -> Remedy:
+def advise_to_give_up(request: Request, nodes: t.Sequence[FailoverNode]) -> Remedy:
     """Return the remedy that repeats promote with these nodes in start_empty, which sets their data aside."""
     hosts = ",".join([*request.given_up, *(node.host for node in nodes)])
     return Remedy(
@@ -153,7 +153,7 @@ def _check_abandoned_history_not_archived(sites: Sites, request: Request) -> Pro
         )
 
 
-def _list_premature_voters(sites: Sites, request: Request) -> list[Node]:
+def _list_premature_voters(sites: Sites, request: Request) -> list[FailoverNode]:
     """List the planned voters that lack the current log and would win an election or exceed ClusterSize."""
     old = [node for node in sites.returning if node.is_to_vote]
     if needs_full_stop(sites, request):
@@ -168,7 +168,7 @@ def _check_old_site_gets_no_vote(sites: Sites, request: Request) -> Problems:
     old = _list_premature_voters(sites, request)
     if not old:
         return
-    best, voters = t.cast("Node", sites.best), [node for node in sites.current if node.votes]
+    best, voters = t.cast("FailoverNode", sites.best), [node for node in sites.current if node.votes]
     time = best.history.began
     since = f", which has gone on without them since {format_second(time)}" if time else ""
     is_fork = any(node.log["end"] for node in old)
@@ -357,7 +357,7 @@ def _check_leader_exists(sites: Sites, request: Request) -> Problems:
 
 def _check_size_unchanged(sites: Sites, request: Request) -> Problems:
     """Refuse if the inventory has another number of voters than the leader's ClusterSize."""
-    size = t.cast("Node", sites.leader).size
+    size = t.cast("FailoverNode", sites.leader).size
     if size not in (0, request.size):
         yield Problem(
             "cluster-size-changes",
@@ -372,9 +372,8 @@ def _check_no_absent_voter_replaced(sites: Sites, request: Request) -> Problems:
     """Refuse to fill the place of a voter that may return: there would be one more than ClusterSize."""
     voters = [node for node in sites.current if node.votes]
     if request.absent_voters and len(voters) < request.size and any(not node.votes for node in list_promoted(sites)):
-        text = (
-            f"{t.cast('Node', sites.leader).host} leads, and {', '.join(request.absent_voters)} may return as a voter"
-        )
+        leader = t.cast("FailoverNode", sites.leader)
+        text = f"{leader.host} leads, and {', '.join(request.absent_voters)} may return as a voter"
         stop = Playbook("stop", {"stop_cluster": request.cluster}, [node.host for node in voters])
         again = repeat(request, stop_cluster=request.cluster)
         remedies = [Remedy("Else, to promote behind a fence, with an outage", stop, again)] if request.lost else []

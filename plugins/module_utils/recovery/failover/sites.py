@@ -13,28 +13,28 @@ from ...common.quorum import rate_logs
 from ...database.lineage import History
 
 if t.TYPE_CHECKING:
-    from .nodes import Node
+    from .nodes import FailoverNode
 
 
 @dataclass(frozen=True)
 class Sites:
     """``current``: the nodes whose log goes on, the best one first. ``returning``: those whose data go aside."""
 
-    current: t.Sequence[Node]
-    returning: t.Sequence[Node]
+    current: t.Sequence[FailoverNode]
+    returning: t.Sequence[FailoverNode]
 
     @property
-    def leader(self) -> Node | None:
+    def leader(self) -> FailoverNode | None:
         """The current node that leads; None if there is none."""
         return next((node for node in self.current if node.is_leader), None)
 
     @property
-    def best(self) -> Node | None:
+    def best(self) -> FailoverNode | None:
         """The node with the best log; None if no node has one."""
         return next((node for node in self.current if node.log["end"]), None)
 
 
-def divide(nodes: t.Sequence[Node], given_up: t.Container[str]) -> Sites:
+def divide(nodes: t.Sequence[FailoverNode], given_up: t.Container[str]) -> Sites:
     """Divide the nodes into those whose log continues, and those whose data are to be set aside.
 
     ``given_up``: the machines in start_empty, whose data are set aside whatever they hold.
@@ -50,13 +50,13 @@ def divide(nodes: t.Sequence[Node], given_up: t.Container[str]) -> Sites:
     return Sites(rank(current), [node for node in nodes if node not in current])
 
 
-def rank(nodes: t.Sequence[Node]) -> list[Node]:
+def rank(nodes: t.Sequence[FailoverNode]) -> list[FailoverNode]:
     """Sort nodes as an election does. Intact logs win ties, and then planned voters."""
     rates = rate_logs({node.host: (node.log["epoch_number"], node.log["epoch"], node.log["end"]) for node in nodes})
     return sorted(nodes, key=lambda node: (rates[node.host], not node.is_corrupt, node.is_to_vote), reverse=True)
 
 
-def list_returned(sites: Sites) -> list[Node]:
+def list_returned(sites: Sites) -> list[FailoverNode]:
     """List the nodes that have returned since the promotion, and still keep their old data."""
     if sites.best is None or sites.best.history.promoted_at is None:
         return []
@@ -65,7 +65,7 @@ def list_returned(sites: Sites) -> list[Node]:
     return [node for node in old if not _is_aside_older(node, history)]
 
 
-def _is_aside_older(node: Node, promotion: History) -> bool:
+def _is_aside_older(node: FailoverNode, promotion: History) -> bool:
     """Tell whether a node's data were set aside before this promotion, and so by an earlier operation.
 
     If the set-aside log is unreadable, the time in its name decides.
@@ -76,28 +76,28 @@ def _is_aside_older(node: Node, promotion: History) -> bool:
     return node.aside_time < promotion.began if known is None else known
 
 
-def is_only_marked(node: Node) -> bool:
+def is_only_marked(node: FailoverNode) -> bool:
     """Tell whether a promotion has written its history marker to a node, but the log has not grown since."""
     fork = node.history.promoted_at
     return fork is not None and node.log["end"] <= fork and not node.is_leader
 
 
-def _is_being_set_aside(node: Node) -> bool:
+def _is_being_set_aside(node: FailoverNode) -> bool:
     """Tell whether an interrupted run has put the data of a node aside, or a part of them."""
     return node.log["is_half_aside"] or (node.is_held and not node.log["end"] and bool(node.log["aside"]))
 
 
-def _has_written_history(node: Node) -> bool:
+def _has_written_history(node: FailoverNode) -> bool:
     """Tell whether a node's history is known, and is not only the marker of a promotion that has written nothing."""
     return node.history.is_known and not is_only_marked(node)
 
 
-def _rank_history(node: Node) -> tuple[int, int]:
+def _rank_history(node: FailoverNode) -> tuple[int, int]:
     """Return the key by which the node with the newest history, and then the longest log, sorts last."""
     return node.history.began, node.log["end"]
 
 
-def _is_of_older_history(node: Node, newest: Node | None) -> bool:
+def _is_of_older_history(node: FailoverNode, newest: FailoverNode | None) -> bool:
     """Tell whether a node's log is from before the history of the node ``newest``, so that its data must go aside.
 
     Example: ``newest`` was promoted on Tuesday at position 500, and has begun an epoch there. Of the other nodes,
@@ -120,6 +120,6 @@ def _is_of_older_history(node: Node, newest: Node | None) -> bool:
     return not any(position >= fork for _id, position in shared)
 
 
-def _is_marked_by_failed_promotion(node: Node, newest: Node | None) -> bool:
+def _is_marked_by_failed_promotion(node: FailoverNode, newest: FailoverNode | None) -> bool:
     """Tell whether a node was marked by a promotion that never led, and so cannot join the others as it is."""
     return is_only_marked(node) and newest is not None and node.history != newest.history

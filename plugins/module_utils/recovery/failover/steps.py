@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from ...common.quorum import quorum
 from ...database.data_directory import EPOCH_LEAD
 from ...database.lineage import name_promotion
-from .nodes import Node, join_hosts
+from .nodes import FailoverNode, join_hosts
 from .sites import Sites, is_only_marked
 
 
@@ -62,12 +62,12 @@ def needs_full_stop(sites: Sites, request: Request) -> bool:
     return is_begun or bool(list_promoted(sites) or sites.returning)
 
 
-def list_promoted(sites: Sites) -> list[Node]:
+def list_promoted(sites: Sites) -> list[FailoverNode]:
     """List the current nodes that are to get a vote."""
     return [node for node in sites.current if node.is_to_vote and not node.has_its_role]
 
 
-def list_rewound(sites: Sites, request: Request) -> list[Node]:
+def list_rewound(sites: Sites, request: Request) -> list[FailoverNode]:
     """List the returning nodes that keep the part of their log which the leader has too, instead of copying it.
 
     Corrupt ones and those in start_empty do not.
@@ -78,7 +78,7 @@ def list_rewound(sites: Sites, request: Request) -> list[Node]:
     return [node for node in sites.returning if node.host not in request.given_up and not node.is_corrupt]
 
 
-def list_left_stopped(sites: Sites, request: Request) -> list[Node]:
+def list_left_stopped(sites: Sites, request: Request) -> list[FailoverNode]:
     """List the corrupt nodes that the run does not need. They keep their data, as a repair is faster than a copy."""
     corrupt = [node for node in sites.current if node.is_corrupt]
     if needs_full_stop(sites, request):
@@ -87,7 +87,7 @@ def list_left_stopped(sites: Sites, request: Request) -> list[Node]:
     return [node for node in corrupt if not node.runs] if all(node.has_its_role for node in sites.current) else []
 
 
-def _choose_first_majority(sites: Sites, request: Request) -> list[Node]:
+def _choose_first_majority(sites: Sites, request: Request) -> list[FailoverNode]:
     """Return the planned voters that start first after a full stop: the best log, and just enough for quorum."""
     best, *voters = (node for node in (*sites.current, *sites.returning) if node.is_to_vote)
     voters.sort(key=lambda node: node.is_corrupt and node in sites.current)  # such a node may not start
@@ -136,7 +136,7 @@ def plan_swaps(sites: Sites, request: Request) -> list[Step]:
     ready, waiting, demoted = _group_by_change(node for node in sites.current if node not in stopped)
     steps: list[Step] = []
 
-    def add(line: str, nodes: t.Sequence[Node], *, stops: bool) -> None:
+    def add(line: str, nodes: t.Sequence[FailoverNode], *, stops: bool) -> None:
         """Append a step that starts these nodes in their planned roles; with ``stops``, it stops them first."""
         follow.update((node.host, node.is_to_vote) for node in nodes)
         hosts = [node.host for node in nodes]
@@ -159,12 +159,12 @@ def plan_swaps(sites: Sites, request: Request) -> list[Step]:
 class _Changes(t.NamedTuple):
     """The nodes that only have to start, those that wait for their role, and the running voters that lose theirs."""
 
-    ready: list[Node]
-    waiting: list[Node]
-    demoted: list[Node]
+    ready: list[FailoverNode]
+    waiting: list[FailoverNode]
+    demoted: list[FailoverNode]
 
 
-def _group_by_change(nodes: t.Iterable[Node]) -> _Changes:
+def _group_by_change(nodes: t.Iterable[FailoverNode]) -> _Changes:
     """Group the nodes by what they need: only a start, a new role, or the loss of their vote."""
     found = _Changes([], [], [])
     # Those whose file or process votes already come first: an interrupted run, or playbook site, has begun with them.
@@ -178,13 +178,13 @@ def _group_by_change(nodes: t.Iterable[Node]) -> _Changes:
     return found
 
 
-def _make_start_step(line: str, nodes: t.Sequence[Node], follow: t.Sequence[Node]) -> Step:
+def _make_start_step(line: str, nodes: t.Sequence[FailoverNode], follow: t.Sequence[FailoverNode]) -> Step:
     """Return a step that starts ``nodes``, and waits until those in ``follow`` have the leader's log."""
     roles = {node.host: node.is_to_vote for node in follow}
     return Step(line=line, stops=[], starts=[node.host for node in nodes], follow=roles)
 
 
-def _describe_swap(node: Node) -> str:
+def _describe_swap(node: FailoverNode) -> str:
     """Say for the list of steps which role a node gets, and what that means for writes."""
     if node.is_to_vote:
         return f"make {node.host} a voter"

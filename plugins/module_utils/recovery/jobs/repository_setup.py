@@ -14,7 +14,7 @@ from ..repository import contents, host_setup, rclone, rclone_setup, settings, s
 from . import results
 
 
-class Request(t.NamedTuple):
+class SetupRequest(t.NamedTuple):
     """The inventory's settings, and the file ``path`` in which this host keeps them.
 
     ``program``: the rclone of eventstore_rclone_archive. ``data``: the directories of the nodes. ``database``: as
@@ -32,14 +32,14 @@ class Request(t.NamedTuple):
 
 
 @read_only
-def check_first(request: Request) -> None:
+def check_first(request: SetupRequest) -> None:
     """Raise an error if rclone or new settings could not be used."""
     if not rclone_setup.provide(request.program, check=True):
         host_setup.check_first(request.wanted, request.cluster, request.path, request.leave)
 
 
 @read_only
-def has_backups(request: Request) -> bool | None:
+def has_backups(request: SetupRequest) -> bool | None:
     """Tell whether the repository has events of the cluster; None without rclone. Raise StorageError if unreadable."""
     if rclone_setup.provide(request.program, check=True):
         return None
@@ -60,7 +60,7 @@ def has_backups(request: Request) -> bool | None:
         raise
 
 
-def set_up(request: Request, *, check: bool) -> host_setup.Outcome | rclone_setup.Missing:
+def set_up(request: SetupRequest, *, check: bool) -> host_setup.SetupOutcome | rclone_setup.Missing:
     """Store the settings. The record of the last verification is deleted when the host gets another repository."""
     if missing := rclone_setup.provide(request.program, check=check):
         return missing
@@ -72,7 +72,7 @@ def set_up(request: Request, *, check: bool) -> host_setup.Outcome | rclone_setu
     return outcome._replace(lines=_describe(request, outcome, check=check))
 
 
-def _describe(request: Request, outcome: host_setup.Outcome, *, check: bool) -> list[str]:
+def _describe(request: SetupRequest, outcome: host_setup.SetupOutcome, *, check: bool) -> list[str]:
     """Say that the repository is new, or on request what it has."""
     if outcome.id is None and not (check and outcome.is_missing):
         return []
@@ -84,7 +84,7 @@ def _describe(request: Request, outcome: host_setup.Outcome, *, check: bool) -> 
     return contents.describe(files, request.database, is_unmanaged=request.is_unmanaged)
 
 
-def _read_stored_id(request: Request) -> str | None:
+def _read_stored_id(request: SetupRequest) -> str | None:
     """Return the ID of the repository that this host uses; None if that is not known."""
     stored = host_setup.load_if_usable(request.path)
     return stored.ids.get(request.cluster) if stored else None

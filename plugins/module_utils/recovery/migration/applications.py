@@ -26,7 +26,7 @@ from .client_settings import ClientSettings
 
 if t.TYPE_CHECKING:
     from ...deploy.upgrade.obstacles.node_checks import NodeAnswers
-    from .hosts import Hosts, Node
+    from .hosts import Hosts, MigrationNode
     from .situation import Situation
 
 CLIENTS = "migration-clients"
@@ -256,7 +256,7 @@ def inspect(now: Situation, hosts: Hosts, answers: t.Sequence[NodeAnswers] = ())
     return Applications(*sides, settings, uncovered=uncovered).add_clients(answers)
 
 
-def _find_plugin_port(node: Node, hosts: Hosts, *, has_clients: bool) -> int:
+def _find_plugin_port(node: MigrationNode, hosts: Hosts, *, has_clients: bool) -> int:
     software = hosts.describe_software(node)
     if not server_traits.has(software.version, clients.TCP_LICENSED):
         return 0

@@ -23,7 +23,7 @@ from ...service.running.readiness import explain_opening
 from ...service.starting.holds import MIGRATE
 from . import applications, decision, failure_report, listing, old_logs, record, refusals, situation, step_notes
 from .copying import Copier
-from .hosts import NEW, OLD, Node, Request, Source, SourceChanged
+from .hosts import NEW, OLD, HttpRequest, MigrationNode, Source, SourceChanged
 from .later_events import Fork
 from .listing import Listing
 from .new_options import PROJECTIONS
@@ -82,7 +82,7 @@ class Outage(SharedWork):
             self._report_old_events()
         return False
 
-    def _count_later_events(self, node: Node, source: Source) -> None:
+    def _count_later_events(self, node: MigrationNode, source: Source) -> None:
         count = source.count_later_events(self._require(step_notes.FORK))
         if count is None and not decision.may_old_have_run(self._now):  # then only a longer log is a sign of events
             count = 0
@@ -90,7 +90,7 @@ class Outage(SharedWork):
                 count = None if source.list_log().end > self._now.fork else 0
         self._remember(step_notes.COUNT.of(node.name), count)
 
-    def _may_hide_events(self, node: Node, source: Source) -> bool:
+    def _may_hide_events(self, node: MigrationNode, source: Source) -> bool:
         """Tell whether a log without later events may have others in the place of those that were copied."""
         if self._recall(step_notes.COUNT.of(node.name)) != 0 or not decision.may_old_have_run(self._now):
             return False
@@ -183,7 +183,7 @@ class Outage(SharedWork):
     def _recall_logs(self) -> dict[str, Listing]:
         return {name: log for name in self._old if (log := self._recall(step_notes.LOG.of(name)))}
 
-    def _choose_log(self) -> tuple[Node, Listing]:
+    def _choose_log(self) -> tuple[MigrationNode, Listing]:
         """Return the log that an election would choose. Any majority has one with every acknowledged event."""
         logs = self._recall_logs()
         if len(logs) < self._now.old.enough:
@@ -368,22 +368,22 @@ class Outage(SharedWork):
         return (is_unmeasured and waits < _BLIND_WAITS) or _are_working(works, names)
 
     @contextlib.contextmanager
-    def _ask_in_time(self, node: Node) -> t.Iterator[Source]:
+    def _ask_in_time(self, node: MigrationNode) -> t.Iterator[Source]:
         """Connect to an old node with a time limit of its own, so that one that hangs does not end the step."""
         with self._hosts.limit_time(str), self._hosts.open_source(node) as source:
             yield source
 
-    def _measure_work(self, node: Node) -> activity.Usage | None:
+    def _measure_work(self, node: MigrationNode) -> activity.Usage | None:
         with contextlib.suppress(EventStoreError, ModuleFailed), self._ask_in_time(node) as source:
             return source.measure_work()
         return None
 
-    def _read_usage(self, node: Node) -> activity.Usage:
+    def _read_usage(self, node: MigrationNode) -> activity.Usage:
         return self._measure_work(node) or activity.Usage()
 
-    def _is_opening(self, node: Node) -> bool:
+    def _is_opening(self, node: MigrationNode) -> bool:
         with contextlib.suppress(EventStoreError, ModuleFailed), self._ask_in_time(node) as source:
-            info = parse_json(source.ask([Request("GET", "/info")])[0].body)
+            info = parse_json(source.ask([HttpRequest("GET", "/info")])[0].body)
             return isinstance(info, dict) and bool(explain_opening(info))
         return False
 

@@ -31,7 +31,7 @@ from ..backup import trial_start
 from . import applications, comparison, estimates, new_options, record, refusals, situation, step_notes, trial
 from .comparison import Catalog
 from .copying import Copier
-from .hosts import OLD, Node, Source, SourceChanged
+from .hosts import OLD, MigrationNode, Source, SourceChanged
 from .listing import Listing
 from .receiver import Usage
 from .shared_work import SharedWork
@@ -74,7 +74,7 @@ class Preparation(SharedWork):
             for line in lines:
                 self._hosts.show(line)
 
-    def _check_new_host(self, node: Node, log: Listing) -> None:
+    def _check_new_host(self, node: MigrationNode, log: Listing) -> None:
         """Refuse a host that could not store or index the copy."""
         software = self._hosts.describe_software(node)
         needed, room = estimates.estimate_space(log, software), self._now.usage[node.name].room
@@ -113,7 +113,7 @@ class Preparation(SharedWork):
             for line in clients.describe_clients():
                 self._hosts.show(line)
 
-    def _list_origins(self) -> list[Node]:
+    def _list_origins(self) -> list[MigrationNode]:
         """List the old nodes to copy from, the followers first.
 
         Each node scavenges its chunks in its own way. So the last source stays first, even if it has become leader,
@@ -244,7 +244,7 @@ class Preparation(SharedWork):
             problems.append(Problem(DIFFERS, text, "Fix that on the old cluster, and prepare again", remedies=[remedy]))
         return problems
 
-    def _choose_origin(self) -> Node:
+    def _choose_origin(self) -> MigrationNode:
         """Return the old node that this run has copied, unless it is no longer in sync."""
         origins, copied = self._list_origins(), self._require(step_notes.COPIED)
         return next((node for node in origins if node.name == copied.origin), origins[0])

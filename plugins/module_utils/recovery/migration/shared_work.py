@@ -13,7 +13,7 @@ from ...host.coordination import ModuleFailed
 from .. import overtaking
 from . import comparison, refusals, situation, step_notes
 from .comparison import Catalog
-from .hosts import OLD, Answer, Hosts, Node, Request, Source
+from .hosts import OLD, Answer, Hosts, HttpRequest, MigrationNode, Source
 from .receiver import Usage
 from .steps import Progress, Refusal
 
@@ -68,7 +68,7 @@ class SharedWork:
         self._remember(step_notes.IS_DOWN.of(self._host), False)
         return self._hosts.start_services()
 
-    def _scan(self, node: Node, until: int | None = None) -> LogScan:
+    def _scan(self, node: MigrationNode, until: int | None = None) -> LogScan:
         files = self._hosts.locate(node)
         return self._call(scan_log, files.db, cache=files.scan_cache, until=until)
 
@@ -118,7 +118,7 @@ class SharedWork:
 
     def _read(self, leader: Source, paths: t.Sequence[str]) -> dict[str, Answer]:
         """Return the old leader's answers, by path. Raise an error unless each says what it has."""
-        answers = dict(zip(paths, leader.ask([Request("GET", path) for path in paths])))
+        answers = dict(zip(paths, leader.ask([HttpRequest("GET", path) for path in paths])))
         for path, answer in answers.items():
             if answer.status == 401:
                 hint = f"Set eventstore_admin_password for the group {self._now.old.group}, and eventstore_admin_user"
@@ -138,10 +138,10 @@ class SharedWork:
         """Enable or disable projections of the old cluster. Return the state of those that do not obey."""
 
         def read() -> Found:
-            answer = leader.ask([Request("GET", comparison.PROJECTIONS)])[0]
+            answer = leader.ask([HttpRequest("GET", comparison.PROJECTIONS)])[0]
             return comparison.read_projections(answer) if answer.status == 200 else None
 
         def send(name: str) -> None:
-            leader.ask([Request("POST", f"/projection/{urllib.parse.quote(name, safe='')}/command/{command}")])
+            leader.ask([HttpRequest("POST", f"/projection/{urllib.parse.quote(name, safe='')}/command/{command}")])
 
         return projection_commands.bring_about(command, names, read, send)

@@ -9,7 +9,7 @@ from ...common.errors import Playbook, Problem
 from ...common.quorum import quorum
 from ...service.starting.holds import MIGRATE
 from . import record
-from .hosts import Gossip, Node
+from .hosts import Gossip, MigrationNode
 from .receiver import Usage
 
 BACK = "migrate_back"
@@ -30,7 +30,7 @@ class Cluster(t.NamedTuple):
     name: str
     group: str
     version: str
-    nodes: t.Sequence[Node]
+    nodes: t.Sequence[MigrationNode]
     silent: t.Mapping[str, str] = {}
     gossip: Gossip = Gossip()
     problems: t.Sequence[Problem] = ()
@@ -44,11 +44,11 @@ class Cluster(t.NamedTuple):
         return list(dict.fromkeys(node.host for node in self.nodes))
 
     @property
-    def held(self) -> list[Node]:
+    def held(self) -> list[MigrationNode]:
         return [node for node in self.nodes if node.migration]
 
     @property
-    def free(self) -> list[Node]:
+    def free(self) -> list[MigrationNode]:
         """The nodes that run, or that a reboot would start."""
         return [node for node in self.nodes if node.is_running or not node.migration]
 
@@ -127,7 +127,7 @@ class Rollback(t.NamedTuple):
     projections: t.Sequence[str]
     stopped_at: float
     failed_at: float = 0.0
-    down: t.Sequence[Node] = ()
+    down: t.Sequence[MigrationNode] = ()
     for_applications: t.Sequence[str] = ()
 
     @property

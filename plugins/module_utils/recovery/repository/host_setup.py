@@ -35,7 +35,7 @@ class SetupPermissions(t.NamedTuple):
     original: str = ""
 
 
-class Outcome(t.NamedTuple):
+class SetupOutcome(t.NamedTuple):
     """What a host has found and done. With neither ``id`` nor ``is_missing``, the storage has not answered.
 
     ``is_missing``: there is no repository yet, and the host has begun none. ``lines``: what the repository has.
@@ -57,7 +57,7 @@ def check_first(wanted: Settings, cluster: str, path: Path, leave: SetupPermissi
         set_up(wanted, cluster, path, leave, check=True)
 
 
-def set_up(wanted: Settings, cluster: str, path: Path, leave: SetupPermissions, *, check: bool) -> Outcome:
+def set_up(wanted: Settings, cluster: str, path: Path, leave: SetupPermissions, *, check: bool) -> SetupOutcome:
     """Test this host's access to the repository, and store its settings, which only root can read.
 
     An outage only causes a warning if the host has these settings already, so that it cannot block other work. So
@@ -79,7 +79,11 @@ def set_up(wanted: Settings, cluster: str, path: Path, leave: SetupPermissions, 
             error.hint = " ".join(map(end_sentence, filter(None, [error.hint, *warnings])))
         raise
     if found is None:
-        return Outcome(is_changed=True, is_missing=True, warnings=warnings) if check else Outcome(is_missing=True)
+        return (
+            SetupOutcome(is_changed=True, is_missing=True, warnings=warnings)
+            if check
+            else SetupOutcome(is_missing=True)
+        )
     warnings += _warn_of_move(stored, wanted, cluster, found.id)
     if found.id is not None:
         wanted = replace(wanted, ids={cluster: found.id or wanted.ids.get(cluster, "")})
@@ -109,7 +113,7 @@ def _warn_of_environment(former: t.Mapping[str, str], chosen: t.Mapping[str, str
 
 def _try_original(
     wanted: Settings, cluster: str, leave: SetupPermissions, *, is_stored: bool, check: bool
-) -> Outcome | None:
+) -> SetupOutcome | None:
     """Return a warning for a clone that can read its original's repository, but cannot begin one; otherwise None."""
     if leave.original in ("", cluster) or cluster in wanted.ids or leave.creates:
         return None
@@ -125,7 +129,9 @@ def _try_original(
     if is_writable:
         return None
     problem = f"Backups of {cluster} cannot be uploaded, because {own.location} cannot be written, so no job tries"
-    return Outcome(warnings=[f"{problem}. The repository of {leave.original} can be read, which is enough for a clone"])
+    return SetupOutcome(
+        warnings=[f"{problem}. The repository of {leave.original} can be read, which is enough for a clone"]
+    )
 
 
 def _warn_of_move(stored: Settings | None, wanted: Settings, cluster: str, found_id: str | None) -> t.Iterator[str]:
@@ -136,7 +142,7 @@ def _warn_of_move(stored: Settings | None, wanted: Settings, cluster: str, found
 
 def _try_repository(
     wanted: Settings, cluster: str, leave: SetupPermissions, stored: Settings | None, *, is_stored: bool, check: bool
-) -> Outcome | None:
+) -> SetupOutcome | None:
     """Test the access to the repository, and return its ID and any warning; None if it does not exist yet.
 
     If the storage is only out of reach, return just a warning. A dry run tests only reading.
@@ -158,8 +164,8 @@ def _try_repository(
     except StorageError as error:
         if not is_stored or leave.forgets:
             raise
-        return Outcome(warnings=[f"Backups cannot be uploaded now. {error}"])
-    return Outcome(id=repository.id, warnings=warnings)
+        return SetupOutcome(warnings=[f"Backups cannot be uploaded now. {error}"])
+    return SetupOutcome(id=repository.id, warnings=warnings)
 
 
 def _require_outside_repository(files: rclone.Rclone) -> None:

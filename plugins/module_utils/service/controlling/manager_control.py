@@ -15,7 +15,7 @@ if t.TYPE_CHECKING:
     from ..request import ServiceOptions
     from ..running.manager_cluster import ManagerCluster
     from ..running.processes import ServiceProcesses
-    from ..states import Outcome
+    from ..states import ServiceOutcome
     from ..stopping.permission import Permission
 
 
@@ -44,17 +44,17 @@ class ManagerControl(Control):
             problems += self._found.find_restart_obstacles()
         return problems
 
-    def begin(self, result: Outcome, permitted: Permission) -> None:
+    def begin(self, result: ServiceOutcome, permitted: Permission) -> None:
         super().begin(result, permitted)
         if not result.seen:
             self._wait_until_in_sync(result, was_started=True)
 
-    def _check_running(self, result: Outcome, pid: int) -> None:
+    def _check_running(self, result: ServiceOutcome, pid: int) -> None:
         super()._check_running(result, pid)
         if not self.running.find_restart_reasons(pid):  # a pending change may be what a node needs to join
             self._wait_until_in_sync(result, was_started=False)
 
-    def _wait_until_in_sync(self, result: Outcome, *, was_started: bool) -> None:
+    def _wait_until_in_sync(self, result: ServiceOutcome, *, was_started: bool) -> None:
         if not self._is_dry_run:
             result.warnings += wait_until_caught_up(
                 self._found.manager.planned,

@@ -17,7 +17,7 @@ from ..units import foreign_services
 
 if t.TYPE_CHECKING:
     from ..running.processes import ServiceProcesses
-    from ..starting.conditions import Node
+    from ..starting.conditions import StartingNode
     from ..starting.place import Place
     from ..starting.survey import Question
     from ..stopping.peers import ClusterClient
@@ -31,7 +31,7 @@ class LinuxNodeFiles:
         self._running, self._verifies = running, verifies
         self.keeps_down = running.definition.kind == Kind.MANAGER
 
-    def look(self, occasion: StartReason) -> list[Node]:
+    def look(self, occasion: StartReason) -> list[StartingNode]:
         pids = self._running.pids()
         nodes = [self._describe(place, pids, occasion) for place in self._running.places()]
         if self._verifies and occasion is not StartReason.HOLD:
@@ -51,14 +51,14 @@ class LinuxNodeFiles:
     def _describe_neighbours(self) -> Neighbours:
         return Neighbours(self._running.places(), self._running.effective if self.keeps_down else None)
 
-    def _verify(self, node: Node) -> Node:
+    def _verify(self, node: StartingNode) -> StartingNode:
         from ..running import diagnosis  # rarely used
 
         if not node.data or node.corruption or node.losses or node.is_half_restored:
             return node
         return replace(node, corruption=diagnosis.diagnose_service(self._running, node.place, seconds=float("inf")))
 
-    def _describe(self, place: Place, pids: t.Sequence[int], occasion: StartReason) -> Node:
+    def _describe(self, place: Place, pids: t.Sequence[int], occasion: StartReason) -> StartingNode:
         used = data.find_open_databases(place.config, pids)
         if occasion is StartReason.HOLD:
             return admission.read_node(place, runs=bool(used))

@@ -29,7 +29,7 @@ from ..units import foreign_services, program_version
 from .upgrade import Change
 
 if t.TYPE_CHECKING:
-    from ..states import Outcome
+    from ..states import ServiceOutcome
     from ..stopping.permission import Permission
 
 # A unit below /etc/systemd/system, as that of a package of 5.x, cannot be masked, and an upgrade of the package fails
@@ -53,7 +53,7 @@ class OthersProvider(systemd.UnitProvider):
     def _is_there(self) -> bool:
         return self._state["LoadState"] in ("loaded", "masked")
 
-    def install(self, result: Outcome, *, enabled: bool | None, is_dry_run: bool, **_more: object) -> None:
+    def install(self, result: ServiceOutcome, *, enabled: bool | None, is_dry_run: bool, **_more: object) -> None:
         can_start = self._state["LoadState"] != "masked" and not self._bar.exists()
         if not self._is_there() or can_start == enabled:
             return
@@ -76,7 +76,7 @@ class OthersProvider(systemd.UnitProvider):
         atomic.sync_tree(systemd.UNITS)  # the links of systemctl, and the drop-in
         self._state = self._show()
 
-    def _release(self, result: Outcome) -> None:
+    def _release(self, result: ServiceOutcome) -> None:
         """Let upgrades replace the package again, if it was the take-over that has put it on hold."""
         packages = (read_if_exists(self._bar) or "").partition(_HELD)[2].split()
         code, output, errors = programs.run(["apt-mark", "unhold", *packages]) if packages else (0, "", "")
@@ -140,12 +140,12 @@ class Replacement(Change):
 
     _no_rollback = ""  # why the previous service must not start if the new one fails
 
-    def stop(self, result: Outcome, confirm: t.Callable[[], None] = lambda: None) -> None:
+    def stop(self, result: ServiceOutcome, confirm: t.Callable[[], None] = lambda: None) -> None:
         """Stop the service that runs the node now."""
         stop = self._previous.stop if self._previous.running.provider.is_active() else super().stop
         stop(result, confirm)
 
-    def prepare(self, result: Outcome, *, present: bool | None) -> None:
+    def prepare(self, result: ServiceOutcome, *, present: bool | None) -> None:
         """Raise ServiceError if the node would not be the same one in the new service, or a rollback is impossible."""
         super().prepare(result, present=present)
         old, new = self._previous.running, self.running
@@ -162,7 +162,7 @@ class Replacement(Change):
             _refuse_dependants(self._start, self._end)
         result.change(f"{self._start} runs the node", "True\n", "False\n")
 
-    def begin(self, result: Outcome, permitted: Permission) -> None:
+    def begin(self, result: ServiceOutcome, permitted: Permission) -> None:
         if self._is_dry_run:  # only for the diff of the unit
             self.install(result, present=True, enabled=self._enabled)
         super().begin(result, permitted)
@@ -170,13 +170,13 @@ class Replacement(Change):
     def stays(self, _permitted: Permission) -> tuple[bool, str]:
         return bool(self._no_rollback), self._no_rollback and f", because {self._no_rollback}"
 
-    def go(self, result: Outcome) -> None:
+    def go(self, result: ServiceOutcome) -> None:
         for place in self.running.places():  # from now on no start of it is on an empty directory
             if data_directory.find(place.db):
                 history_marker.note_directory(place.config, os.path.realpath(place.db))
         self._previous.install(result, present=None, enabled=False)  # first, so that a boot never starts both
 
-    def back(self, result: Outcome) -> None:
+    def back(self, result: ServiceOutcome) -> None:
         self.install(result, present=None, enabled=False)
 
 
@@ -318,8 +318,8 @@ def _read_directory_version(program: str) -> str:
 
 
 def replace_service(
-    own: ServiceProcesses, replaces: str, state: State, result: Outcome | None = None, **given: t.Any
-) -> tuple[ServiceProcesses, Outcome]:
+    own: ServiceProcesses, replaces: str, state: State, result: ServiceOutcome | None = None, **given: t.Any
+) -> tuple[ServiceProcesses, ServiceOutcome]:
     """Let the service run the node of ``replaces`` (``started``), or give it back (``stopped``).
 
     ``given``: as Control takes it. Gives the service that runs the node now, too.

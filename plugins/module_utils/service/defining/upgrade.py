@@ -33,7 +33,7 @@ if t.TYPE_CHECKING:
     from ..running.processes import ServiceProcesses
     from ..running.restart_check import NodeAtStop
     from ..starting.place import Place
-    from ..states import Outcome
+    from ..states import ServiceOutcome
     from ..stopping.peers import ClusterClient
 
 AnyPath = t.TypeVar("AnyPath", bound=PurePath)
@@ -52,7 +52,7 @@ class Change(Control):
         self._start, self._end = start, end
         self._notes: list[str] = []
 
-    def prepare(self, result: Outcome, *, present: bool | None) -> None:  # noqa: ARG002 -- as in Control
+    def prepare(self, result: ServiceOutcome, *, present: bool | None) -> None:  # noqa: ARG002 -- as in Control
         """Raise ServiceError if the previous program could not be started again."""
         running = self._previous.running
         program = running.definition.program
@@ -65,7 +65,7 @@ class Change(Control):
                 hint="Nothing was stopped. Install it there again",
             )
 
-    def begin(self, result: Outcome, permitted: Permission) -> None:
+    def begin(self, result: ServiceOutcome, permitted: Permission) -> None:
         """Start the new service. If that fails, roll back or leave it stopped, and raise ServiceError."""
         if self._is_dry_run:
             return
@@ -79,13 +79,13 @@ class Change(Control):
         except ServiceError as failure:
             self._roll_back(result, permitted, failure, before)
 
-    def go(self, result: Outcome) -> None:
+    def go(self, result: ServiceOutcome) -> None:
         """Make the changes that belong between the stop and the start."""
 
     def verify(self) -> None:
         """Raise ServiceError if the started service is not the wanted one."""
 
-    def back(self, result: Outcome) -> None:
+    def back(self, result: ServiceOutcome) -> None:
         """Undo ``go``."""
 
     def restore_data(self) -> None:
@@ -96,7 +96,7 @@ class Change(Control):
         return False, ""
 
     def _roll_back(
-        self, result: Outcome, permitted: Permission, failure: ServiceError, before: NodeAtStop | None
+        self, result: ServiceOutcome, permitted: Permission, failure: ServiceError, before: NodeAtStop | None
     ) -> t.NoReturn:
         def revive() -> None:
             self.back(result)
@@ -256,21 +256,21 @@ class Upgrade(Change):
         indexes = [node.index for node in self.running.list_planned_nodes() if not node.in_memory]
         return Rebuild(self._start, self._end, indexes)
 
-    def prepare(self, result: Outcome, *, present: bool | None) -> None:
+    def prepare(self, result: ServiceOutcome, *, present: bool | None) -> None:
         if self._may_revive:
             super().prepare(result, present=present)
 
-    def begin(self, result: Outcome, permitted: Permission) -> None:
+    def begin(self, result: ServiceOutcome, permitted: Permission) -> None:
         self._permitted = permitted
         super().begin(result, permitted)
         result.warnings += self._notes
 
-    def go(self, _result: Outcome) -> None:
+    def go(self, _result: ServiceOutcome) -> None:
         self._rebuild.set_aside()
         self._indexes.forward()
         self._files.forward()
 
-    def back(self, _result: Outcome) -> None:
+    def back(self, _result: ServiceOutcome) -> None:
         self._rebuild.discard_new()
         self._indexes.back()
         self._files.back()

@@ -30,7 +30,7 @@ from .definition import Definition, Provider, open_own, provide_run_dir
 
 if t.TYPE_CHECKING:
     from ..request import ServiceOptions
-    from ..states import Outcome
+    from ..states import ServiceOutcome
 
 MAX_RECORD_BYTES = 1024 * 1024
 MAX_OUTPUT_BYTES = 10 * 1024 * 1024
@@ -126,7 +126,7 @@ class ProcessProvider(Provider):
         absent = [f"{what} {name}" for what, name, look_up in wanted if name and not _exists(look_up, name)]
         return [f"{account} does not exist on this host" for account in absent]
 
-    def install(self, result: Outcome, *, present: bool | None, is_dry_run: bool, **_more: object) -> None:
+    def install(self, result: ServiceOutcome, *, present: bool | None, is_dry_run: bool, **_more: object) -> None:
         if present is False and self._pid_file.exists():
             result.change(str(self._pid_file), "exists\n", "")
             if not is_dry_run:

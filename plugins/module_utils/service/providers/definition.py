@@ -20,7 +20,7 @@ from ...host.files.directories import give, keep
 from ..states import Kind
 
 if t.TYPE_CHECKING:
-    from ..states import Outcome
+    from ..states import ServiceOutcome
 
 # What systemd takes as a unit's name without escaping, and every file system as a file's.
 _NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.@-]*")
@@ -138,7 +138,7 @@ class Provider(t.Protocol):
     def obstacles(self, *, is_dry_run: bool) -> list[str]:
         """Report why the service could not start; in check mode, leave out what an earlier task may make."""
 
-    def install(self, result: Outcome, *, present: bool | None, enabled: bool | None, is_dry_run: bool) -> None:
+    def install(self, result: ServiceOutcome, *, present: bool | None, enabled: bool | None, is_dry_run: bool) -> None:
         """Install or remove the service, enable or disable it, and add that to the diff; None changes nothing.
 
         The diff has no secrets.
@@ -178,7 +178,7 @@ class Provider(t.Protocol):
     def stop(self) -> None:
         """Ask the service to stop, without waiting for it."""
 
-    def wait_for_stop(self, result: Outcome, meanwhile: t.Callable[[], object]) -> bool:  # noqa: ARG002 -- for subclasses
+    def wait_for_stop(self, result: ServiceOutcome, meanwhile: t.Callable[[], object]) -> bool:  # noqa: ARG002 -- for subclasses
         """Wait if the provider carries out the whole stop, and tell whether it does. ``meanwhile`` is called often."""
         return False
 

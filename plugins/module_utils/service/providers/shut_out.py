@@ -18,7 +18,7 @@ from . import systemd
 
 if t.TYPE_CHECKING:
     from ..context import ShutOut
-    from ..states import Outcome
+    from ..states import ServiceOutcome
 
 DROP_IN = "es_replaced.conf"
 _DIRECTIVE = "IPAddressDeny"
@@ -36,7 +36,7 @@ def read(service: str) -> list[str]:
     return [address for name, _equals, value in lines if name == _DIRECTIVE for address in value.split()]
 
 
-def apply(service: str, change: ShutOut, result: Outcome, *, is_dry_run: bool) -> None:
+def apply(service: str, change: ShutOut, result: ServiceOutcome, *, is_dry_run: bool) -> None:
     """ShutOut the addresses without a restart. The unit need not exist yet."""
     path, unit, before = _locate(service), f"{service}.service", read(service)
     admitted = names.resolve_hosts(change["admit"], _RESOLVE_S).values()

@@ -22,7 +22,7 @@ from .definition import Definition, Provider, provide_run_dir
 from .installed_command import Installed
 
 if t.TYPE_CHECKING:
-    from ..states import Outcome
+    from ..states import ServiceOutcome
 
 BOOTED = Path("/run/systemd/system")  # sd_booted(3)
 UNITS = Path("/etc/systemd/system")
@@ -223,7 +223,7 @@ class UnitProvider(Provider):
             return [f"{self._id} is masked ({Shell('', f'systemctl unmask {self._id}')})"]
         return self._verify()
 
-    def install(self, result: Outcome, *, present: bool | None, enabled: bool | None, is_dry_run: bool) -> None:
+    def install(self, result: ServiceOutcome, *, present: bool | None, enabled: bool | None, is_dry_run: bool) -> None:
         is_other = self._note_boot_change(result, enabled)
         if is_other and (present or not is_dry_run):  # systemctl enable and disable reload, too
             self._refuse_invalid()
@@ -239,7 +239,7 @@ class UnitProvider(Provider):
             atomic.sync_tree(UNITS)  # the links of systemctl
             self._state = self._show()
 
-    def _note_boot_change(self, result: Outcome, enabled: bool | None) -> bool:
+    def _note_boot_change(self, result: ServiceOutcome, enabled: bool | None) -> bool:
         """Tell whether the unit must be enabled or disabled. One without an [Install] section can be neither."""
         is_other = enabled is not None and _BOOT.get(self._state["UnitFileState"]) is (not enabled)
         if is_other:
@@ -289,7 +289,7 @@ class UnitProvider(Provider):
         self._systemctl("stop", "--no-block", self._id)
         self._is_reloaded = False
 
-    def wait_for_stop(self, result: Outcome, meanwhile: t.Callable[[], object]) -> bool:
+    def wait_for_stop(self, result: ServiceOutcome, meanwhile: t.Callable[[], object]) -> bool:
         """Let systemd stop the dependants and the server, and run the unit's commands, each within its own limit."""
 
         def is_done() -> bool:

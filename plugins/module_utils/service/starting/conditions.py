@@ -58,7 +58,7 @@ class StartReason(enum.Enum):
 
 
 @dataclass(frozen=True)
-class Node:
+class StartingNode:
     """The facts of one node of the service. ``runs``: it has a database open. ``data``: those in its directory.
 
     ``is_new``: it has no data, and never had any. ``losses``, ``index_faults``: what preflight reports too, as
@@ -121,7 +121,7 @@ class StartContext:
     service: str
     version: str
     occasion: StartReason
-    nodes: t.Sequence[Node]
+    nodes: t.Sequence[StartingNode]
     cluster: Cluster | None = None
     obstacles: t.Sequence[str] = ()
     size_before: int = 0
@@ -186,26 +186,26 @@ def needs_sweep(case: StartContext) -> bool:
     return bool(_find_new_size(case) or list_discarding(case) or _check_new_nodes(case) or _may_copy_corruption(case))
 
 
-def find_data_faults(case: StartContext, node: Node) -> list[Problem]:
+def find_data_faults(case: StartContext, node: StartingNode) -> list[Problem]:
     """Return why a node must not start with the data that it has, or without those that it had."""
     if case.occasion is StartReason.HOLD:
         return []
     return [problem for condition in DATA_CONDITIONS for problem in condition(case, node)]
 
 
-def list_discarding(case: StartContext) -> list[Node]:
+def list_discarding(case: StartContext) -> list[StartingNode]:
     """List the nodes that give up their data, because the operator has said start_empty."""
     return [node for node in case.nodes if case.start_empty and find_data_faults(case, node)]
 
 
-def list_kept_down(case: StartContext) -> list[Node]:
+def list_kept_down(case: StartContext) -> list[StartingNode]:
     """List the nodes without their data beside which a manager starts: its other nodes may be what the quorum needs."""
     lost = [node for node in case.nodes if node.losses]
     may_start = case.keeps_down and case.occasion is StartReason.START and len(lost) < len(case.nodes)
     return lost if may_start and not case.start_empty else []
 
 
-def list_new_voters(case: StartContext) -> list[Node]:
+def list_new_voters(case: StartContext) -> list[StartingNode]:
     return [node for node in case.nodes if node.is_new and node.place.votes and case.occasion is StartReason.START]
 
 
@@ -312,29 +312,29 @@ CONDITIONS: tuple[t.Callable[[StartContext], Problems], ...] = (
 # -- the conditions on the data of a node ------------------------------------------------------------------------------
 
 
-def _joins(case: StartContext, node: Node) -> bool:
+def _joins(case: StartContext, node: StartingNode) -> bool:
     """Tell whether the data of a node are in question: one that runs has joined with them already."""
     return not node.runs or case.start_empty
 
 
-def _is_not_half_restored(case: StartContext, node: Node) -> Problems:
+def _is_not_half_restored(case: StartContext, node: StartingNode) -> Problems:
     if node.is_half_restored and _joins(case, node):
         text = f"a restore or repair was interrupted, and has replaced only a part of the data in {node.place.db}"
         see = Remedy("To see the commands that finish or abandon it", Playbook("status"))
         yield Problem(holds.RESTORE_UNFINISHED, text, EMPTY_HINT, remedies=[see])
 
 
-def _has_its_data(case: StartContext, node: Node) -> Problems:
+def _has_its_data(case: StartContext, node: StartingNode) -> Problems:
     if case.occasion is not StartReason.RUNNING or case.start_empty:  # else the manager says why it keeps the node down
         yield from node.losses
 
 
-def _is_not_corrupt(case: StartContext, node: Node) -> Problems:
+def _is_not_corrupt(case: StartContext, node: StartingNode) -> Problems:
     if node.corruption and (case.occasion is not StartReason.RUNNING or _joins(case, node)):
         yield report_corruption(node.corruption, case.machine)
 
 
-def _is_not_older_than_its_data(case: StartContext, node: Node) -> Problems:
+def _is_not_older_than_its_data(case: StartContext, node: StartingNode) -> Problems:
     """Where the record vouches for the data, the machine knows its last version, and preflight or a rollback decide."""
     mark = node.last.mark if node.data and _joins(case, node) else None
     if mark and is_newer(mark.version, case.version) and not node.last.is_vouched_for:
@@ -345,14 +345,14 @@ def _is_not_older_than_its_data(case: StartContext, node: Node) -> Problems:
         )
 
 
-def _list_others_to_compare(case: StartContext, node: Node) -> list[Member]:
+def _list_others_to_compare(case: StartContext, node: StartingNode) -> list[Member]:
     """List the nodes whose data must fit those of this one; none if it has no events, or all get a new database."""
     if not case.cluster or case.cluster.is_new or not (node.data and node.data.log_end and _joins(case, node)):
         return []
     return case.cluster.split([node.place])[1]
 
 
-def _has_the_database_of_the_others(case: StartContext, node: Node) -> Problems:
+def _has_the_database_of_the_others(case: StartContext, node: StartingNode) -> Problems:
     own = NodeData(True, node.data.identity if node.data else "", node.last.history)
     others = [member.name for member in _list_others_to_compare(case, node) if member.data.differs_from(own)]
     if others:
@@ -365,7 +365,7 @@ def _has_the_database_of_the_others(case: StartContext, node: Node) -> Problems:
         )
 
 
-def _is_compared_after_an_exchange(case: StartContext, node: Node) -> Problems:
+def _is_compared_after_an_exchange(case: StartContext, node: StartingNode) -> Problems:
     others = _list_others_to_compare(case, node)
     is_alone = case.cluster and case.cluster.was_seen and all(member.data.has_data is None for member in others)
     if others and is_alone and node.last.is_exchanged:
@@ -378,7 +378,7 @@ def _is_compared_after_an_exchange(case: StartContext, node: Node) -> Problems:
         )
 
 
-def _is_a_replica_of_the_voters(case: StartContext, node: Node) -> Problems:
+def _is_a_replica_of_the_voters(case: StartContext, node: StartingNode) -> Problems:
     """Refuse a reinstalled replica that may be of a site that was given up: it would delete that site's last events."""
     unseen = [member.name for member in _list_others_to_compare(case, node) if member.data.has_data is None]
     may_be_all_voters = case.cluster and case.cluster.was_seen and len(unseen) >= max(case.cluster.size, 1)
@@ -395,7 +395,7 @@ def _is_a_replica_of_the_voters(case: StartContext, node: Node) -> Problems:
         )
 
 
-DATA_CONDITIONS: tuple[t.Callable[[StartContext, Node], Problems], ...] = (
+DATA_CONDITIONS: tuple[t.Callable[[StartContext, StartingNode], Problems], ...] = (
     _is_not_half_restored,
     _has_its_data,
     _is_not_corrupt,
@@ -416,7 +416,7 @@ def _counts_voters(case: StartContext) -> bool:
     return bool(case.cluster and case.cluster.members) or bool(case.survey and case.occasion is StartReason.START)
 
 
-def _list_joining(case: StartContext) -> list[Node]:
+def _list_joining(case: StartContext) -> list[StartingNode]:
     """List the voters that a start of the stopped service adds. Those of a manager may have outlived it."""
     return [node for node in case.nodes if node.place.votes and not node.runs and case.occasion is StartReason.START]
 
@@ -660,10 +660,10 @@ def check_empty_nodes(empty: t.Sequence[str], has_data: HasData, cluster: str) -
     )
 
 
-def _name_stop(case: StartContext, nodes: t.Iterable[Node]) -> stopping.Stop:
+def _name_stop(case: StartContext, nodes: t.Iterable[StartingNode]) -> stopping.Stop:
     return stopping.Stop(case.service, tuple(node.place.addresses for node in nodes))
 
 
-def _name_members(case: StartContext, nodes: t.Iterable[Node]) -> str:
+def _name_members(case: StartContext, nodes: t.Iterable[StartingNode]) -> str:
     own = case.cluster.split(node.place for node in nodes)[0] if case.cluster else []
     return ", ".join(member.name for member in own) or case.service

@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.upgrade import StagedFiles, Upgrade
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.readiness import Readiness
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import ServiceOutcome
 from lab.node import index as stand_in
 from tests.doubles.old_index import make_index, read_files, write_files
 
@@ -49,7 +49,7 @@ def change(index: Path, start: str, end: str, *, fails: bool = False, revive: bo
     """Restart a node in another version, which builds an index if it has none. Return what each step has found."""
     found: dict[str, object] = {}
 
-    def run(_result: Outcome) -> None:
+    def run(_result: ServiceOutcome) -> None:
         found["new start"] = read_files(index)
         if not found["new start"]:
             write_files(index, NEW)
@@ -63,7 +63,7 @@ def change(index: Path, start: str, end: str, *, fails: bool = False, revive: bo
     upgrade = make_upgrade(index, start, end, revive=revive, previous=previous)
     vars(upgrade).update(start=run, stop=Mock(), verify=Mock())
     try:
-        upgrade.begin(Outcome(), Mock(find_leader_version=str))
+        upgrade.begin(ServiceOutcome(), Mock(find_leader_version=str))
     except ServiceError as error:
         found["error"] = str(error)
     return found
@@ -233,7 +233,7 @@ def test_a_copy_that_the_operator_has_made_before_the_upgrade_stays(index: Path)
 
 def test_the_index_of_a_current_version_is_not_read(tmp_path: Path) -> None:
     (tmp_path / "index/indexmap").mkdir(parents=True)
-    make_upgrade(tmp_path / "index", "24.10.14", "26.0.4").go(Outcome())
+    make_upgrade(tmp_path / "index", "24.10.14", "26.0.4").go(ServiceOutcome())
     assert [path.name for path in (tmp_path / "index").iterdir()] == ["indexmap"]
 
 
@@ -256,11 +256,11 @@ def mark(index: Path, version: str) -> None:
     history_marker.record("", str(index.parent), history_marker.make_mark("original", version))
 
 
-def start(index: Path, version: str, *, is_dry_run: bool = False) -> Outcome:
+def start(index: Path, version: str, *, is_dry_run: bool = False) -> ServiceOutcome:
     """Start a node without an upgrade, as far as the point at which its process would begin."""
     running = Mock(effective=None, places=lambda: [make_place(index)])
     running.options.version, running.definition.is_foreign = version, False
-    control, result = Control(running, is_dry_run=is_dry_run), Outcome()
+    control, result = Control(running, is_dry_run=is_dry_run), ServiceOutcome()
     vars(control).update(_let_in=Mock(side_effect=InterruptedError))
     with pytest.raises(InterruptedError):
         control.start(result)
@@ -281,9 +281,9 @@ def test_a_start_on_the_data_of_another_version_needs_no_upgrade_for_that(index,
 def test_the_start_of_a_rollback_keeps_the_index_that_was_put_back(index: Path) -> None:
     mark(index, "3.9.4")
     upgrade = make_upgrade(index, "3.9.4", "4.0.3")
-    upgrade.go(Outcome())
+    upgrade.go(ServiceOutcome())
     mark(index, "4.0.3")
-    upgrade.back(Outcome())
+    upgrade.back(ServiceOutcome())
     upgrade.restore_data()
     assert (start(index, "3.9.4").warnings, read_files(index)) == ([], OLD)
 

@@ -157,7 +157,7 @@ class Host:
         self._patch(os.path, "isdir", lambda path: path != "/var/lib/kurrentdb" and is_directory(path))
         monkeypatch.chdir(folder)
 
-    def rehearse(self, change: Change, version: str) -> states.Outcome:
+    def rehearse(self, change: Change, version: str) -> states.ServiceOutcome:
         self._write_files(change, version)
         self._install_unit(change, version)
         running = change.running_version or version

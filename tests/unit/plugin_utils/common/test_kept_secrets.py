@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.kept_sec
     DENIED,
     FOUND,
     Answer,
-    Survey,
+    SecretsSurvey,
 )
 
 STORED = Path(__file__).parents[2] / "promises/stored/3.0.0/secrets/cluster.secrets"
@@ -66,7 +66,7 @@ def test_the_most_common_file_counts_and_a_tie_is_refused() -> None:
 
 
 def test_a_run_without_root_is_told_so(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(kept_secrets, "survey", lambda _action: Survey("orders", ["es1"], kinds={"es1": DENIED}))
+    monkeypatch.setattr(kept_secrets, "survey", lambda _action: SecretsSurvey("orders", ["es1"], kinds={"es1": DENIED}))
     monkeypatch.setattr(kept_authority, "find_own_folder", lambda *_given: None)
     action: t.Any = Mock(variables={})
     with pytest.raises(HostError, match="needs root"):

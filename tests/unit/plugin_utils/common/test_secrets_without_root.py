@@ -13,14 +13,14 @@ import yaml
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.cluster_secrets import Secrets
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals, kept_secrets
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.kept_secrets import FOUND, Answer, Survey
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.kept_secrets import FOUND, Answer, SecretsSurvey
 
 KEPT = Secrets("admin", "generated")
 
 
 @pytest.mark.parametrize("kind", [kept_secrets.DENIED, kept_secrets.CLOSED])
 def test_the_next_play_asks_again(kind: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    known = Survey("orders", ["es1", "es2"])
+    known = SecretsSurvey("orders", ["es1", "es2"])
     reinstalled = {"es2": Answer(kept_secrets.ABSENT)}
     ask = Mock(side_effect=[{"es1": each, **reinstalled} for each in (Answer(kind), Answer(FOUND, KEPT.format()))])
     monkeypatch.setattr(kept_secrets, "identify", lambda _action: (known.cluster, known.hosts))

@@ -103,7 +103,7 @@ def mark(action: t.Any, *, names_acl: bool) -> t.Any:
 def test_only_a_cluster_that_was_created_to_have_an_acl_gets_it_later(
     names_acl: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    request = first_passwords.Request(AdminLogin("admin", "new"), [], False, {"admin": "changeit"})
+    request = first_passwords.PasswordRequest(AdminLogin("admin", "new"), [], False, {"admin": "changeit"})
     for name, result in {"read_request": request, "is_unfinished": True, "set_passwords": None}.items():
         monkeypatch.setattr(first_passwords, name, Mock(return_value=result))
     monkeypatch.setattr(access, "close", Mock(return_value=["default ACL: set"]))

@@ -115,7 +115,9 @@ def test_one_node_with_restored_data_or_external_users_keeps_the_passwords() -> 
 
 
 def complete(users: list[t.Any], user: str = "admin", password: str = "new", **first: str) -> dict[str, t.Any]:  # noqa: S107
-    request = first_passwords.Request(admin_login.AdminLogin(user, password), users, True, {**DEFAULTS, **first})
+    request = first_passwords.PasswordRequest(
+        admin_login.AdminLogin(user, password), users, True, {**DEFAULTS, **first}
+    )
     return {entry["name"]: entry.get("password") for entry in first_passwords.complete_users(users, request)}
 
 

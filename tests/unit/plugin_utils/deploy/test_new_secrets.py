@@ -19,9 +19,9 @@ ADMIN, OPS = "EVENTSTORE_DEFAULT_ADMIN_PASSWORD", "EVENTSTORE_DEFAULT_OPS_PASSWO
 
 
 @pytest.fixture(autouse=True)
-def known(monkeypatch: pytest.MonkeyPatch) -> kept_secrets.Survey:
+def known(monkeypatch: pytest.MonkeyPatch) -> kept_secrets.SecretsSurvey:
     """Replace the hosts' files and the memory of the run."""
-    made = kept_secrets.Survey("cluster1", [])
+    made = kept_secrets.SecretsSurvey("cluster1", [])
     monkeypatch.setattr(kept_secrets, "survey", lambda _action: made)
     monkeypatch.setattr(kept_secrets, "remember", lambda _action, secrets: setattr(made, "text", secrets.format()))
     monkeypatch.setattr(kept_authority, "find_own_folder", lambda *_given: None)

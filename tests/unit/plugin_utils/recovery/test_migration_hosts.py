@@ -22,8 +22,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migrat
     NEW,
     OLD,
     Gossip,
-    Node,
-    Request,
+    HttpRequest,
+    MigrationNode,
     SourceChanged,
     Stalled,
 )
@@ -279,7 +279,7 @@ def test_the_log_of_another_host_is_read_through_a_login_there(monkeypatch: pyte
     task.action.is_on_windows = visit.return_value.__enter__.return_value.is_on_windows = False
     monkeypatch.setattr(logins, "visit_host", visit)
     for host in ("new1", "old2"):
-        with task.hosts.open_source(Node(f"{host}/database", "", "", "")):
+        with task.hosts.open_source(MigrationNode(f"{host}/database", "", "", "")):
             assert visit.call_args_list == ([mock.call(task.action, host)] if host == "old2" else [])
 
 
@@ -288,14 +288,16 @@ def test_a_lost_connection_names_its_host() -> None:
     task.action.is_on_windows = False
     with (
         pytest.raises(ServiceError, match="the connection to old1 has failed: no route"),
-        task.hosts.open_source(Node("old1/database", "", "", "")),
+        task.hosts.open_source(MigrationNode("old1/database", "", "", "")),
     ):
         raise AnsibleConnectionFailure("no\nroute")
 
 
 @pytest.fixture
 def source(tmp_path: Path) -> t.Iterator[migration_hosts.LinuxSource]:
-    made = migration_hosts.LinuxSource(mock.Mock(), Node("old1/database", "/a.yaml", f"{tmp_path}/db", ""), mock.Mock())
+    made = migration_hosts.LinuxSource(
+        mock.Mock(), MigrationNode("old1/database", "/a.yaml", f"{tmp_path}/db", ""), mock.Mock()
+    )
     with mock.patch.object(host_calls, "call", lambda _action, *given, **named: call_here(*given, **named)):
         yield made
 
@@ -325,4 +327,4 @@ def test_the_work_of_a_node_that_cannot_be_seen_is_unknown(source: migration_hos
 
 def test_a_dry_run_sends_no_command_to_a_node() -> None:
     with pytest.raises(ValueError, match="only GET"):
-        queries.ask("127.0.0.1:2113", None, [Request("POST", "/projection/a/command/disable")], check=True)
+        queries.ask("127.0.0.1:2113", None, [HttpRequest("POST", "/projection/a/command/disable")], check=True)

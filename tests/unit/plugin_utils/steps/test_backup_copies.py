@@ -12,7 +12,9 @@ from unittest import mock
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.node_restore import Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.node_restore import (
+    RestoreOutcome,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import transfer
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import backup_copies
 from tests.doubles import restored_node
@@ -59,7 +61,7 @@ def play(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Play:
 def test_a_backup_of_the_controller_is_sent_once_before_the_node_gets_it(play: Play) -> None:
     assert play.open().put(play.order) is play.task.call.return_value
     play.back_up("controller")
-    assert (play.open(check=True).put(play.order), play.task.call.called) == (Outcome(is_changed=True), False)
+    assert (play.open(check=True).put(play.order), play.task.call.called) == (RestoreOutcome(is_changed=True), False)
     assert play.list_backups("host") == []
     play.open().put(play.order)
     assert (play.list_backups("host"), play.task.call.called) == ([NAME], True)
@@ -88,4 +90,4 @@ def test_a_backup_counts_as_received_only_when_the_host_has_it(play: Play) -> No
 
 
 def test_the_operator_learns_where_the_old_data_are() -> None:
-    assert [Outcome(True, 5, previous).describe().split()[-1] for previous in ("", "/old")] == ["5", "/old"]
+    assert [RestoreOutcome(True, 5, previous).describe().split()[-1] for previous in ("", "/old")] == ["5", "/old"]

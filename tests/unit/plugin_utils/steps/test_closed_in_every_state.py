@@ -231,7 +231,7 @@ def test_the_hold_outlasts_the_backups_and_is_written_once() -> None:
     ],
 )
 def test_es_service_starts_a_held_node_only_if_it_gets_data(given: t.Any, is_refused: bool) -> None:
-    node = conditions.Node(place(), hold=holds.read_hold(HELD_CONFIG), is_new=True)
+    node = conditions.StartingNode(place(), hold=holds.read_hold(HELD_CONFIG), is_new=True)
     case = conditions.StartContext("es", "4.1.4", conditions.StartReason.START, [node], **given)
     assert [problem.code for problem in conditions.find_refusals(case)] == [holds.HELD] * is_refused
 

@@ -167,7 +167,7 @@ def test_only_the_restore_of_a_whole_cluster_gives_each_host_and_its_jobs_the_lo
 ) -> None:
     host = Host()
     monkeypatch.setattr(access.restore_host, "read_request", lambda _task: Mock(other_hosts=other_hosts))
-    monkeypatch.setattr(kept_secrets, "survey", lambda _task: kept_secrets.Survey("cluster1", [], KEPT.format()))
+    monkeypatch.setattr(kept_secrets, "survey", lambda _task: kept_secrets.SecretsSurvey("cluster1", [], KEPT.format()))
     monkeypatch.setattr(kept_secrets, "store", lambda _task: host.answer("secrets", None, True))
     monkeypatch.setattr(access.job_logins, "update", lambda _task, name: host.answer("jobs", name, False))
     host.run("access.store_login")

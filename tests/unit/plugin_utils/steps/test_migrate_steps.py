@@ -16,7 +16,7 @@ from ansible.errors import AnsibleConnectionFailure
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, RunState
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import step_notes
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Gossip, Node
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Gossip, MigrationNode
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import (
     Failure,
     Rollback,
@@ -34,7 +34,7 @@ from tests.doubles.steps import make_task
 from tests.support.ansible_runs import WITHOUT_CONFIG, run_playbook
 from tests.unit.module_utils.recovery.migration.test_migration_checks import make_plan, make_situation
 
-NODE = Node("one/database", "/etc/a.yaml", "/data", "/data/index")
+NODE = MigrationNode("one/database", "/etc/a.yaml", "/data", "/data/index")
 PROBLEMS = [Problem("invalid", "this node is not deployed", "").facts()]
 DEAD_DISK = ModuleFailed({"msg": "Input/output error"})
 

@@ -134,7 +134,7 @@ def look(hosts: t.Iterable[str], **variables: t.Hashable) -> t.Any:
     return looks
 
 
-def describe(looks: t.Any, cluster: ClusterView) -> list[nodes.Node]:
+def describe(looks: t.Any, cluster: ClusterView) -> list[nodes.FailoverNode]:
     log: t.Any = {}
     return nodes.describe_nodes(plan_sites(SECOND, tls="insecure"), looks, dict.fromkeys(looks, log), cluster)
 
@@ -340,7 +340,7 @@ class Promotion:
         views = (*sweep(states).views, *sweep(dict.fromkeys(silent, ""), silent=silent).views)
         return ClusterView([view for view in views if view.target.host in self.asked[-1]], 3)
 
-    def deploy(self, present: t.Sequence[nodes.Node]) -> Promotion:
+    def deploy(self, present: t.Sequence[nodes.FailoverNode]) -> Promotion:
         self.looks = look(node.host for node in present)
         self.plan["lost"] = [host for host in self.plan["hosts"] if host not in self.looks]
         self.answers = [{node.host: node.state for node in present if node.state}]

@@ -15,14 +15,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     StorageError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.host_setup import Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.host_setup import SetupOutcome
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone_setup import Missing
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import repository
 from tests.doubles.steps import make_task
 
 Result = dict[str, t.Any]
-MISSING, FOUND, NO_RCLONE, UNUSED = Outcome(is_missing=True), Outcome(id="a"), Missing(), None
+MISSING, FOUND, NO_RCLONE, UNUSED = SetupOutcome(is_missing=True), SetupOutcome(id="a"), Missing(), None
 FAILED, SILENT = {"failed": True}, ModuleFailed({"msg": "no route"})
 
 
@@ -99,7 +99,7 @@ def test_a_repository_is_given_up_only_with_the_name_of_the_cluster(play: Play) 
 
 
 def test_each_host_must_find_the_repository_of_the_first_that_has_found_one(play: Play) -> None:
-    play.run("es2", Outcome(warnings=["an outage"]))
+    play.run("es2", SetupOutcome(warnings=["an outage"]))
     play.run(
         "es1",
         FOUND,
@@ -110,7 +110,7 @@ def test_each_host_must_find_the_repository_of_the_first_that_has_found_one(play
         "eventstore_backup_remotes": {"b": {"type": "s3"}, "a": {"type": "s3"}},
         "eventstore_backup_repository": "a:x",
     }
-    for found, words in ((Outcome(id="b"), "the repository b"), (MISSING, "no repository")):
+    for found, words in ((SetupOutcome(id="b"), "the repository b"), (MISSING, "no repository")):
         with pytest.raises(StorageError, match=f"es1 has the repository a there, and es2 has {words}"):
             play.run("es2", found, found, **same)
     assert play.run("es2", FOUND, **same) == {"changed": False}

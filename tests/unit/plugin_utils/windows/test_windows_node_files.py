@@ -16,7 +16,10 @@ pytest.importorskip("tree_sitter_powershell")  # it needs Python 3.10
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Node, StartReason
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import (
+    StartingNode,
+    StartReason,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import servers
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.admission import (
     WindowsNodeFiles,
@@ -33,7 +36,7 @@ CONFIG = "c:\\es\\database.yaml"
 ENDPOINTS = [{"name": f"n{number}", "address": f"10.0.0.{number}:2113"} for number in (1, 2)]
 
 
-def look(folder: Path, occasion: StartReason, db: str = "c:\\db", *, runs: bool = False, **seen: t.Any) -> Node:
+def look(folder: Path, occasion: StartReason, db: str = "c:\\db", *, runs: bool = False, **seen: t.Any) -> StartingNode:
     effective = servers.parse_options(
         "database", "4.1.4", f"IntIp: 10.0.0.1\nExtIp: 10.0.0.1\nClusterSize: 3\nDb: {db}\n", CONFIG
     )

@@ -9,7 +9,7 @@ import typing as t
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import nssm
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import ServiceOutcome
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import servers
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.registration import Launch, Registration
 from tests.unit.plugin_utils.windows.with_services import FILE, NEW, NSSM, OLD, PROGRAMS, TASK, Service, ServiceHost
@@ -24,7 +24,7 @@ class Host(ServiceHost):
     def register(self, found: Service | None, **params: t.Any) -> Registration:
         """Begin a task for this service; ``result`` gets its changes."""
         self.services = {"es": dataclasses.replace(found, state="STOPPED")} if found else {}
-        self.server, self.result = servers.Server(self, {**TASK, **params}), Outcome()
+        self.server, self.result = servers.Server(self, {**TASK, **params}), ServiceOutcome()
         self.server.read()
         return Registration(self, self.server, {**TASK, **params}, self.result)
 

@@ -72,13 +72,13 @@ def test_an_archive_is_found_in_the_file_or_in_the_plan(config: str, text: bytes
 def test_the_note_of_the_restore_reaches_the_host_before_the_history(
     monkeypatch: pytest.MonkeyPatch, config: str, notes: list[str]
 ) -> None:
-    def run(target: node_restore.Target, *, check: bool, **_how: bool) -> node_restore.Outcome:
+    def run(target: node_restore.Target, *, check: bool, **_how: bool) -> node_restore.RestoreOutcome:
         db, file = target.data_dirs["db"], target.order.config
         assert (check, (db / "writer.chk").exists()) == (False, True)
         for path in (f"{db}/log-history", *([f"{file}.history", f"{file}.restore"] if file else [])):
             Path(path).write_text("note")
         target.backups.disk.flush()
-        return node_restore.Outcome(True, previous=f"{db}/old")
+        return node_restore.RestoreOutcome(True, previous=f"{db}/old")
 
     monkeypatch.setattr(node_restore, "put_backup", run)
     host = MemoryHost({**DATA, CONFIG: b""})

@@ -181,7 +181,7 @@ class Candidate:
         return self.database == other.database and self.history == other.history
 
 
-def list_candidates(surveys: t.Mapping[str, Survey]) -> list[Candidate]:
+def list_candidates(surveys: t.Mapping[str, OfferSurvey]) -> list[Candidate]:
     """Parse the offers of all machines. ``surveys``: by machine; the controller has an empty name."""
     found = []
     for machine, machine_survey in surveys.items():
@@ -207,7 +207,7 @@ class _OfBackups(t.TypedDict, total=False):
     failed: list[dict[str, t.Any]]
 
 
-class Survey(_OfBackups):
+class OfferSurvey(_OfBackups):
     """The offers of a machine, the errors of the logs that cannot be read, and the histories of all."""
 
     offers: list[Offer]
@@ -216,10 +216,10 @@ class Survey(_OfBackups):
     histories: list[str]
 
 
-def survey(sources: t.Sequence[Source], point: Point | None, named: str) -> Survey:
+def survey(sources: t.Sequence[Source], point: Point | None, named: str) -> OfferSurvey:
     """Find where each log, or only the ``named`` backup, would be cut. Without a point, a log is kept up to its end."""
     histories = sorted({source.history.name for source in sources})
-    found = Survey(offers=[], unread=[], ambiguous=[], histories=histories)
+    found = OfferSurvey(offers=[], unread=[], ambiguous=[], histories=histories)
     sources = share_cache(sources)
     for source in sources:
         if named and source.name != named:

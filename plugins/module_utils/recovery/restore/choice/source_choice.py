@@ -16,14 +16,14 @@ from ....database.backup_manifest import BackupName
 from ....database.lineage import History, find_last_promotion, is_history_begun_between
 from ....database.log.points import Point, format_time
 from ....database.log.search import AMBIGUOUS
-from .candidates import Candidate, CutFacts, Offer, Progress, Survey, has_other_last_record, list_candidates
+from .candidates import Candidate, CutFacts, Offer, OfferSurvey, Progress, has_other_last_record, list_candidates
 from .sources import ASIDE, BACKUP, NODE
 
 NOT_IN_LOG, SCAVENGED = "point-not-in-log", "point-scavenged"
 REFUSED = "Nothing was restored"
 _SPANS = Remedy("To see the spans of time that can be restored", Playbook("backups"))
 
-Surveys = t.Mapping[str, Survey]  # by machine; the controller has an empty name
+Surveys = t.Mapping[str, OfferSurvey]  # by machine; the controller has an empty name
 
 
 class Reason(enum.Enum):

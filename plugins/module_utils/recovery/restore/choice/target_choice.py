@@ -9,14 +9,14 @@ from ....common.errors import Again, Problem, Remedy
 from ....database.log.points import Point, format_time
 from ....database.restore_name import RestoreName
 from . import losses, source_choice
-from .candidates import Candidate, CutFacts, Offer, Survey, list_candidates
+from .candidates import Candidate, CutFacts, Offer, OfferSurvey, list_candidates
 from .sources import ASIDE, NODE
 
 
 class HostLogs(t.TypedDict):
     """What ``cut_task.survey`` has found on one host."""
 
-    survey: Survey
+    survey: OfferSurvey
     nodes: list[list[t.Any]]  # the first three fields of NodeLog, for each node that has data
 
 
@@ -55,7 +55,7 @@ def choose_target(
 
 
 def choose_log(
-    surveys: t.Mapping[str, Survey],
+    surveys: t.Mapping[str, OfferSurvey],
     point: Point | None,
     receiver: str,
     backup: str,
@@ -91,7 +91,7 @@ def choose_log(
     return TargetChoice(source, lines, reasons=reasons, may_lack_events=may_lack_events)
 
 
-def require_no_longer_backup(surveys: t.Mapping[str, Survey], point: Point | None, target: TargetChoice) -> None:
+def require_no_longer_backup(surveys: t.Mapping[str, OfferSurvey], point: Point | None, target: TargetChoice) -> None:
     """Raise ServiceError if the chosen log may end early only because a longer backup is marked FAILED."""
     source = target.source
     if point and source and target.may_lack_events and source["time_before"] + 1 < point.value:
@@ -100,7 +100,7 @@ def require_no_longer_backup(surveys: t.Mapping[str, Survey], point: Point | Non
 
 
 def check_same_log(
-    surveys: t.Mapping[str, Survey], history: str, kept: CutFacts, *, is_in_doubt: bool
+    surveys: t.Mapping[str, OfferSurvey], history: str, kept: CutFacts, *, is_in_doubt: bool
 ) -> Problem | None:
     """Return a problem if the rest of an interrupted restore to a point would not get the events it began with.
 
@@ -148,7 +148,7 @@ def _describe_cut(receiver: str, point: Point, source: Offer) -> list[str]:
     ]
 
 
-def _explain_no_copy(surveys: t.Mapping[str, Survey], backup: str) -> str:
+def _explain_no_copy(surveys: t.Mapping[str, OfferSurvey], backup: str) -> str:
     """Say why no host could describe the named backup."""
     for survey in surveys.values():
         if survey["unread"]:
@@ -165,7 +165,9 @@ def _find_longest_log(logs: t.Mapping[str, HostLogs]) -> NodeLog | None:
     return max(found, default=None)
 
 
-def _check_continuation(surveys: t.Mapping[str, Survey], point: Point, source: Offer, *, is_resumed: bool) -> list[str]:
+def _check_continuation(
+    surveys: t.Mapping[str, OfferSurvey], point: Point, source: Offer, *, is_resumed: bool
+) -> list[str]:
     """Warn if a backup or old data go on after the point. Raise ConfigError if the point looks like a mistaken undo."""
     longer = source_choice.find_continuation(surveys, source)
     if longer is None:
@@ -181,7 +183,7 @@ def _check_continuation(surveys: t.Mapping[str, Survey], point: Point, source: O
     ]
 
 
-def _warn_of_unread_logs(surveys: t.Mapping[str, Survey]) -> t.Iterator[str]:
+def _warn_of_unread_logs(surveys: t.Mapping[str, OfferSurvey]) -> t.Iterator[str]:
     """Name the logs that cannot be read. They may be longer than the chosen one."""
     for host, survey in surveys.items():
         for error in survey["unread"]:
@@ -189,7 +191,7 @@ def _warn_of_unread_logs(surveys: t.Mapping[str, Survey]) -> t.Iterator[str]:
             yield f"Warning: a log on {place} cannot be read, so any events that only it has do not come back: {error}"
 
 
-def _warn_of_doubts(surveys: t.Mapping[str, Survey], point: Point, source: Offer) -> t.Iterator[str]:
+def _warn_of_doubts(surveys: t.Mapping[str, OfferSurvey], point: Point, source: Offer) -> t.Iterator[str]:
     """Warn of a position that may be meant as a time, of corrupt logs, and of events that may be missing."""
     if point.looks_like_time:
         yield f"Warning: {point.value} was read as a position, not as a time"
@@ -203,7 +205,7 @@ def _warn_of_doubts(surveys: t.Mapping[str, Survey], point: Point, source: Offer
         yield from _warn_of_missing_events(surveys, point, Candidate.parse(source["machine"], source))
 
 
-def _warn_of_missing_events(surveys: t.Mapping[str, Survey], point: Point, log: Candidate) -> t.Iterator[str]:
+def _warn_of_missing_events(surveys: t.Mapping[str, OfferSurvey], point: Point, log: Candidate) -> t.Iterator[str]:
     """Warn if nothing proves that the database was idle between the last record that is kept and the time."""
     # A log records only its last restore. The traces of earlier ones can have expired, or been lost with the hosts.
     if log.election_after and log.history.began and not log.history.had_begun_at(log.record_before):

@@ -33,7 +33,7 @@ class Review(_Versions):
     ``replaced``: for each of its nodes, the directory with the log from before this restore; empty if there is none.
     """
 
-    survey: candidates.Survey
+    survey: candidates.OfferSurvey
     replaced: list[str]
 
 

@@ -32,9 +32,9 @@ from .run import CONTROLLER, RestoreRun
 
 if t.TYPE_CHECKING:
     from ....config.plan_types import NodePlan
-    from ..choice.candidates import Offer, Survey
+    from ..choice.candidates import Offer, OfferSurvey
     from .backup_search import Found
-    from .node_restore import Look, Order, Outcome
+    from .node_restore import Look, Order, RestoreOutcome
     from .plan import RestorePlan
 
 # All other steps need an approved plan.
@@ -417,7 +417,7 @@ class RestoreCoordinator:
                 changed = True
         return changed
 
-    def _replace(self, order: Order) -> Outcome:
+    def _replace(self, order: Order) -> RestoreOutcome:
         return self._run.call(node_restore.replace, order)
 
     def review(self) -> None:
@@ -429,7 +429,12 @@ class RestoreCoordinator:
             try:
                 report.review = run.call(cut_task.review, self._query.data, run.plan.history)
             except ModuleFailed as failed:  # the restore itself has succeeded
-                unread: Survey = {"offers": [], "unread": [f"{run.host}: {failed}"], "ambiguous": [], "histories": []}
+                unread: OfferSurvey = {
+                    "offers": [],
+                    "unread": [f"{run.host}: {failed}"],
+                    "ambiguous": [],
+                    "histories": [],
+                }
                 report.review = undo.Review(survey=unread, replaced=list(self._query.data))
 
     def advise(self) -> outcome.Advice:

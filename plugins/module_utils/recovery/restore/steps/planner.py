@@ -22,7 +22,7 @@ from .plan import RestorePlan
 
 if t.TYPE_CHECKING:
     from ....cluster.gossip.types import ClusterFacts
-    from ..choice.candidates import Offer, Survey
+    from ..choice.candidates import Offer, OfferSurvey
     from .request import RestoreRequest
 
 _MOST_SOURCES_OF_A_HOST = 4
@@ -136,7 +136,7 @@ def is_staged_for(staged: StagedFiles, history: str) -> bool:
     return BackupName.parse(staged["purpose"]).is_cut if name.until else staged["purpose"] == name.backup
 
 
-def list_equal_offers(chosen: Offer, survey: Survey, unfinished: str) -> list[Offer]:
+def list_equal_offers(chosen: Offer, survey: OfferSurvey, unfinished: str) -> list[Offer]:
     """List the logs of one host that give the same result as the chosen one, a node's own log first.
 
     ``unfinished``: the name of this restore. A log that an interrupted run has already restored is no source.
@@ -153,7 +153,7 @@ def list_equal_offers(chosen: Offer, survey: Survey, unfinished: str) -> list[Of
     return equal[:_MOST_SOURCES_OF_A_HOST]
 
 
-def require_fit_version(chosen: Offer, surveys: t.Iterable[Survey], unfinished: str, version: str) -> None:
+def require_fit_version(chosen: Offer, surveys: t.Iterable[OfferSurvey], unfinished: str, version: str) -> None:
     """Raise ServiceError if nodes of this version may start neither with the chosen log nor with an equal one."""
     unfit = chosen.get("unfit_version")
     if unfit and not any(list_equal_offers(chosen, survey, unfinished) for survey in surveys):

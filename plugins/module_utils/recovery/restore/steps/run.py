@@ -28,7 +28,7 @@ if t.TYPE_CHECKING:
     from ....config.plan_types import Cluster, NodePlan, Plan
     from ....host.calls import P, R
     from ....host.coordination import Notebook, Result
-    from ..choice.candidates import Offer, Survey
+    from ..choice.candidates import Offer, OfferSurvey
     from ..choice.target_choice import HostLogs
     from ..choice.undo import Review
     from ..staging.costs import Cost
@@ -191,7 +191,7 @@ class RestoreRun:
         self._reports[host] = report
 
     @property
-    def surveys(self) -> dict[str, Survey]:
+    def surveys(self) -> dict[str, OfferSurvey]:
         """Where the logs of each host and of the controller would be cut."""
         return {host: report.logs["survey"] for host, report in self.read_reports().items() if report.logs}
 

@@ -12,7 +12,7 @@ from .coordinator import RestoreCoordinator, Transfers
 
 if t.TYPE_CHECKING:
     from ..choice.sources import LogQuery
-    from .node_restore import Look, Order, Outcome
+    from .node_restore import Look, Order, RestoreOutcome
     from .run import RestoreRun
 
 
@@ -25,7 +25,7 @@ class WindowsFiles(t.Protocol):
     def fetch(self, order: Order) -> bool:
         """Copy the backup to the controller, unless it is there."""
 
-    def put(self, order: Order, *, only_copies: bool) -> Outcome:
+    def put(self, order: Order, *, only_copies: bool) -> RestoreOutcome:
         """Do as ``node_restore.put_backup``. The backup comes from the controller if the host lacks it."""
 
     def confirm(self, order: Order) -> None:
@@ -81,7 +81,7 @@ class WindowsCoordinator(RestoreCoordinator):
     def _confirm(self, order: Order) -> None:
         self._files.confirm(order)
 
-    def _replace(self, order: Order) -> Outcome:
+    def _replace(self, order: Order) -> RestoreOutcome:
         return self._files.put(order, only_copies=False)
 
     def _finish(self, order: Order) -> bool:

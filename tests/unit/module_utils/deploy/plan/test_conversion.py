@@ -9,7 +9,7 @@ from dataclasses import replace
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import conversion, scaling
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.conversion import Node
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.conversion import ConversionNode
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
@@ -63,25 +63,25 @@ def gossip(leader: str = "es1", *, away: str = "", stranger: str = "", **certifi
     return {"master": master, "members": members, "views": views}
 
 
-def running(host: str, size: int, end: int = 100, **more: object) -> Node:
-    return replace(Node(host, log(end), size, runs=True, starts_at_boot=True, has_data=True), **more)
+def running(host: str, size: int, end: int = 100, **more: object) -> ConversionNode:
+    return replace(ConversionNode(host, log(end), size, runs=True, starts_at_boot=True, has_data=True), **more)
 
 
-def held(host: str, end: int = 100, **more: object) -> Node:
+def held(host: str, end: int = 100, **more: object) -> ConversionNode:
     return replace(running(host, 3, end, runs=False, is_held=True, leaves=host != "es1"), **more)
 
 
-def find(made, *nodes: Node, seen=None, lost: int = 0) -> list[str] | str:
+def find(made, *nodes: ConversionNode, seen=None, lost: int = 0) -> list[str] | str:
     """Return the steps as words, or the code of the refusal."""
     way = conversion.find_way(made, seen or gossip(), nodes, lost=lost)
     assert not (way.steps and way.problem)
     return way.problem.code if way.problem else [" ".join([step.action, step.host, *step.others]) for step in way.steps]
 
 
-SINGLE, NEW2, NEW3 = running("es1", 1), Node("es2", {}), Node("es3", {})
-SEEDED, JOINED = Node("es2", log(50), has_data=True), running("es2", 3, 50)
+SINGLE, NEW2, NEW3 = running("es1", 1), ConversionNode("es2", {}), ConversionNode("es3", {})
+SEEDED, JOINED = ConversionNode("es2", log(50), has_data=True), running("es2", 3, 50)
 LEADER, LEAVING2, LEAVING3 = running("es1", 3), running("es2", 3, leaves=True), running("es3", 3, leaves=True)
-GONE2, GONE3 = (Node(host, {"aside": "before-restore-1"}, leaves=True) for host in ("es2", "es3"))
+GONE2, GONE3 = (ConversionNode(host, {"aside": "before-restore-1"}, leaves=True) for host in ("es2", "es3"))
 
 
 @pytest.mark.parametrize(
@@ -203,7 +203,7 @@ def test_the_steps_to_one_node(nodes, leader, steps):
         ((SINGLE, held("es2", 101), GONE3), gossip(), "scale-not-new"),
         ((SINGLE, replace(LEAVING2, log=log(90, a=0, own=50)), LEAVING3), gossip("es2"), "scale-not-new"),
         ((LEADER, replace(LEAVING2, runs=False, log=log(50, other=0)), LEAVING3), gossip(), "scale-not-new"),
-        ((Node("es1", {}), running("es2", 1, leaves=True), GONE3), gossip("es2"), "single-node"),
+        ((ConversionNode("es1", {}), running("es2", 1, leaves=True), GONE3), gossip("es2"), "single-node"),
     ],
 )
 def test_shrinking_is_refused_if_events_could_be_lost_or_a_second_leader_elected(nodes, seen, code):
@@ -360,7 +360,7 @@ def test_a_log_that_cannot_be_read_is_a_copy_only_with_proof(own: t.Any, origina
     ("made", "nodes", "lost"),
     [
         pytest.param(ONE, (), 0, id="cannot be converted"),
-        pytest.param(ONE, (Node("es1", {}),), 0, id="not deployed"),
+        pytest.param(ONE, (ConversionNode("es1", {}),), 0, id="not deployed"),
         pytest.param(ONE, (replace(SINGLE, runs=False),), 0, id="a stopped single node"),
         pytest.param(ONE, (replace(SINGLE, runs=False, has_data=False), GONE2), 0, id="would start empty"),
         pytest.param(ONE, (running("es1", 5), LEAVING2), 0, id="from five"),
@@ -372,12 +372,14 @@ def test_a_log_that_cannot_be_read_is_a_copy_only_with_proof(own: t.Any, origina
         pytest.param(THREE, (LEADER, JOINED, running("es3", 3)), 0, id="an election"),
     ],
 )
-def test_no_node_is_touched_if_there_is_no_conversion(made: t.Any, nodes: t.Sequence[Node], lost: int) -> None:
+def test_no_node_is_touched_if_there_is_no_conversion(
+    made: t.Any, nodes: t.Sequence[ConversionNode], lost: int
+) -> None:
     assert find(made, *nodes, seen=gossip(""), lost=lost) == []
 
 
-@pytest.mark.parametrize("other", [Node("es4", {}, votes=False), Node("es4", {}, leaves=True)])
-def test_the_second_node_is_a_voter_that_stays(other: Node) -> None:
+@pytest.mark.parametrize("other", [ConversionNode("es4", {}, votes=False), ConversionNode("es4", {}, leaves=True)])
+def test_the_second_node_is_a_voter_that_stays(other: ConversionNode) -> None:
     assert find(THREE, other, SINGLE, NEW2, NEW3)[0] == "seed es2 es1"
 
 
@@ -411,7 +413,7 @@ def test_a_certificate_is_judged_as_the_planned_nodes_would(
 
 
 @pytest.mark.parametrize(("second", "leader"), [(JOINED, ""), (held("es2", leaves=False), "es1")])
-def test_an_emptied_node_waits_for_a_leader_and_for_both_other_nodes(second: Node, leader: str) -> None:
+def test_an_emptied_node_waits_for_a_leader_and_for_both_other_nodes(second: ConversionNode, leader: str) -> None:
     emptied = held("es3", leaves=False, has_data=False)
     assert find(THREE, LEADER, second, emptied, seen=gossip(leader)) == ["revive es1 es2"]
 
@@ -452,14 +454,14 @@ SHRINKING = {
 
 @pytest.mark.parametrize(("nodes", "expected"), SHRINKING.values(), ids=list(SHRINKING))
 def test_data_are_set_aside_only_when_all_voters_are_found_stopped_and_compared(
-    nodes: t.Sequence[Node], expected: str
+    nodes: t.Sequence[ConversionNode], expected: str
 ) -> None:
     found = find(ONE, *nodes)
     assert (found if isinstance(found, str) else found[0]) == expected
 
 
 @pytest.mark.parametrize("last", [held("es1", runs=True), held("es1", is_held=False)])
-def test_two_hosts_may_not_be_lost_before_scale_has_stopped_the_last_node(last: Node) -> None:
+def test_two_hosts_may_not_be_lost_before_scale_has_stopped_the_last_node(last: ConversionNode) -> None:
     assert find(ONE, last, lost=2) == "may-return"
 
 
@@ -468,11 +470,14 @@ def test_two_hosts_may_not_be_lost_before_scale_has_stopped_the_last_node(last: 
     [
         ((held("es1"),), "in the option lost"),
         ((LEADER, LEAVING2, GONE3), ". es3 has no node"),
-        ((held("es1", runs=True), GONE2, Node("es4", {}, votes=False, leaves=True)), "At most one may be lost"),
+        (
+            (held("es1", runs=True), GONE2, ConversionNode("es4", {}, votes=False, leaves=True)),
+            "At most one may be lost",
+        ),
     ],
 )
 def test_a_missing_voter_is_refused_with_fitting_advice_despite_the_confirmation(
-    nodes: t.Sequence[Node], words: str
+    nodes: t.Sequence[ConversionNode], words: str
 ) -> None:
     way = conversion.find_way(ONE, gossip(), nodes)
     (problem,) = conversion.check_way(ONE, gossip(), way, lost="", confirmed="cluster1")
@@ -487,7 +492,9 @@ def test_a_missing_voter_is_refused_with_fitting_advice_despite_the_confirmation
         ((LEADER, LEAVING2, held("es3")), gossip("es2", away="es1"), "stop es3, then es2, then es1: writes stop"),
     ],
 )
-def test_there_is_no_switchover_to_a_node_that_cannot_follow(nodes: t.Sequence[Node], seen: t.Any, line: str) -> None:
+def test_there_is_no_switchover_to_a_node_that_cannot_follow(
+    nodes: t.Sequence[ConversionNode], seen: t.Any, line: str
+) -> None:
     halt, isolate = conversion.find_way(ONE, seen, nodes).steps
     assert halt.line.startswith(line)
     assert "set aside the data of es" in isolate.line
@@ -540,7 +547,7 @@ def test_only_an_empty_single_node_has_to_wait_for_hosts_that_may_return(made: t
     ],
 )
 def test_each_step_is_checked_against_the_nodes_that_take_part(
-    made: t.Any, nodes: t.Sequence[Node], action: str, asked: str, sizes: tuple[int, int], awaits_leader: bool
+    made: t.Any, nodes: t.Sequence[ConversionNode], action: str, asked: str, sizes: tuple[int, int], awaits_leader: bool
 ) -> None:
     steps = conversion.find_way(made, gossip("es2"), nodes).steps
     told = conversion.describe_next_step(made, nodes, steps)

@@ -10,7 +10,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.
     Subject,
     shorten,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import ServiceOutcome
 
 UNIT = "/etc/systemd/system/es.service"
 
@@ -21,7 +21,7 @@ def write(module, subject, *paths, before=""):
 
 
 def start(old_unit=""):
-    outcome = Outcome()
+    outcome = ServiceOutcome()
     outcome.change(UNIT, old_unit, "[Unit]\n")
     outcome.change("es", "stopped\n", "running\n")
     return Step(

@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failov
     put_aside,
     survey,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.nodes import Node
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.nodes import FailoverNode
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.sites import divide, list_returned
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.steps import plan_fork
 from tests.doubles import logs
@@ -28,15 +28,15 @@ LATER, EARLIER = "promotion-500@20261219T000000Z", "promotion-500@20261217T00000
 LEADER = promoted("es4", log={"history": PROMOTED, "kept": {"epochs": {"old": 499, "new": 500}}})
 
 
-def marked(history: str, **given: t.Any) -> Node:
+def marked(history: str, **given: t.Any) -> FailoverNode:
     return orphan("es1", log={"history": history}, **given)
 
 
-def unmarked(epochs: dict[str, int] | None) -> Node:
+def unmarked(epochs: dict[str, int] | None) -> FailoverNode:
     return orphan("es1", log={"history": "unknown", "kept": epochs and {"epochs": epochs}})
 
 
-CASES: dict[str, tuple[Node, Node, str]] = {
+CASES: dict[str, tuple[FailoverNode, FailoverNode, str]] = {
     "same history": (LEADER, marked(PROMOTED, end=600), ""),
     "same history, not written yet": (LEADER, marked(PROMOTED), ""),
     "empty": (LEADER, orphan("es1", end=0), ""),

@@ -15,7 +15,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import read_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover import refusals, steps
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.nodes import Node, describe_nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.nodes import (
+    FailoverNode,
+    describe_nodes,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.sites import divide, list_returned
 
 OLD, NEW = ("es1", "es2", "es3"), ("es4", "es5", "es6")
@@ -23,7 +26,7 @@ PROMOTED = "promotion-500@20261218T140500Z"
 NOW = read_time("2026-12-18T15:00Z") or 0
 
 
-def make(host: str, *, end: int = 500, epoch: int = 1, log: t.Any = None, **given: t.Any) -> Node:
+def make(host: str, *, end: int = 500, epoch: int = 1, log: t.Any = None, **given: t.Any) -> FailoverNode:
     """Make a node of a healthy cluster that es2 leads, whose inventory has the roles exchanged."""
     facts: t.Any = {
         "end": end,
@@ -40,18 +43,18 @@ def make(host: str, *, end: int = 500, epoch: int = 1, log: t.Any = None, **give
     }
     state = "Leader" if host == "es2" else "Follower" if host in OLD else "ReadOnlyReplica"
     usual = {"file_votes": host in OLD, "size": 3, "runs": True, "state": state, "leader": "es2"}
-    return Node(host, log=facts, **{"is_to_vote": host in NEW, **usual, **given})
+    return FailoverNode(host, log=facts, **{"is_to_vote": host in NEW, **usual, **given})
 
 
-def orphan(host: str, **given: t.Any) -> Node:
+def orphan(host: str, **given: t.Any) -> FailoverNode:
     return make(host, **{"state": "ReadOnlyLeaderless", "leader": "", **given})
 
 
-def stop(node: Node, **given: t.Any) -> Node:
+def stop(node: FailoverNode, **given: t.Any) -> FailoverNode:
     return replace(node, runs=False, state="", leader="", **given)
 
 
-def promoted(host: str, **given: t.Any) -> Node:
+def promoted(host: str, **given: t.Any) -> FailoverNode:
     usual = {"state": "Leader" if host == "es4" else "Follower", "leader": "es4", "file_votes": True, "end": 900}
     return make(host, **{"epoch": 7, "log": {"history": PROMOTED}, **usual, **given})
 
@@ -67,17 +70,19 @@ CORRUPT = {"corruption": ["chunk-000000.000000 is torn"], "free_bytes": 10**6}
 AFTER_A_LOSS = ask(lost=OLD, absent_voters=OLD)
 
 
-def decide(nodes: t.Sequence[Node], request: steps.Request) -> list[steps.Step]:
+def decide(nodes: t.Sequence[FailoverNode], request: steps.Request) -> list[steps.Step]:
     sites = divide(nodes, request.given_up)
     assert refusals.find_refusal(sites, request) is None
     return (steps.plan_first_election if steps.needs_full_stop(sites, request) else steps.plan_swaps)(sites, request)
 
 
-def change(nodes: t.Sequence[Node], hosts: t.Container[str], how: t.Callable[[Node], Node]) -> list[Node]:
+def change(
+    nodes: t.Sequence[FailoverNode], hosts: t.Container[str], how: t.Callable[[FailoverNode], FailoverNode]
+) -> list[FailoverNode]:
     return [how(node) if node.host in hosts else node for node in nodes]
 
 
-def list_states(nodes: list[Node]) -> t.Iterator[list[Node]]:
+def list_states(nodes: list[FailoverNode]) -> t.Iterator[list[FailoverNode]]:
     """Do a planned move, and yield the cluster after each task."""
     for step in decide(nodes, ask()):
         if any(node.is_leader and node.host in step["stops"] for node in nodes):
@@ -209,7 +214,7 @@ def test_a_history_that_has_events_is_not_begun_again() -> None:
         stop(make("es1", end=0, log={"aside": "before-restore-20261218T160000Z"}), is_held=True),
     ],
 )
-def test_a_node_from_before_the_promotion_returns_however_good_its_log_looks(old: Node) -> None:
+def test_a_node_from_before_the_promotion_returns_however_good_its_log_looks(old: FailoverNode) -> None:
     sites = divide([old, *TWO_SITES[3:]], ())
     assert sites.returning == [old]
     assert [(step["stops"], step["starts"]) for step in steps.plan_swaps(sites, ask())] == [([], ["es1"])]
@@ -240,7 +245,7 @@ def test_a_promotion_that_never_led_gives_way_to_the_old_site() -> None:
 OLDER_INVENTORY = [replace(node, is_to_vote=node.host in OLD) for node in TWO_SITES]
 STOPPED = [stop(node) for node in HEALTHY]
 # Condition -> the nodes, the request, and the code with which only that condition refuses them.
-REFUSED: dict[str, tuple[list[Node], steps.Request, str]] = {
+REFUSED: dict[str, tuple[list[FailoverNode], steps.Request, str]] = {
     "_check_log_exists": ([orphan(host, end=0) for host in NEW], AFTER_A_LOSS, "promote-no-log"),
     "_check_one_database": ([*ORPHANS[:2], orphan("es6", log={"database": "b"})], AFTER_A_LOSS, "two-databases"),
     "_check_start_empty_spares_followers": (HEALTHY, ask(given_up=["es1"]), "promote-leader-alive"),
@@ -309,7 +314,7 @@ def test_an_older_inventory_gets_the_new_site_put_aside_only_by_naming_it(is_sto
 
 
 @pytest.mark.parametrize(("nodes", "is_needed"), [(HEALTHY, False), (ORPHANS, True), (TWO_SITES, True)])
-def test_a_stop_without_the_check_of_the_quorum_needs_the_name(nodes: list[Node], is_needed: bool) -> None:
+def test_a_stop_without_the_check_of_the_quorum_needs_the_name(nodes: list[FailoverNode], is_needed: bool) -> None:
     assert bool(refusals.require_confirmation(divide(nodes, ()), ask())) == is_needed
     assert refusals.require_confirmation(divide(nodes, ()), ask(typed={"stop_cluster": "orders"})) is None
 
@@ -358,7 +363,7 @@ def test_a_corrupt_node_is_started_if_the_majority_needs_it() -> None:
         (orphan("es6"), ask(lost=OLD[:2], given_up=["es6"]), "promote-voters-unknown"),
     ],
 )
-def test_an_unusable_replica_disables_no_safety_check(third: Node, asked: steps.Request, code: str) -> None:
+def test_an_unusable_replica_disables_no_safety_check(third: FailoverNode, asked: steps.Request, code: str) -> None:
     refusal = refusals.find_refusal(divide([*ORPHANS[:2], third], asked.given_up), asked)
     assert (refusal and refusal.code) == code
 
@@ -380,7 +385,7 @@ def test_a_corrupt_log_with_more_events_is_given_up_only_on_request() -> None:
 # Where each refusal of promote begins and ends, what it advises, and the steps for clusters in unusual states.
 
 
-def vary(nodes: t.Sequence[Node], hosts: str, log: t.Any = None, **given: t.Any) -> list[Node]:
+def vary(nodes: t.Sequence[FailoverNode], hosts: str, log: t.Any = None, **given: t.Any) -> list[FailoverNode]:
     """Change some facts about the nodes of these hosts."""
     return change(nodes, hosts.split(), lambda node: replace(node, log=node.log | (log or {}), **given))
 
@@ -394,7 +399,7 @@ ONLY_MARKED = [stop(promoted(host, end=500, epoch=1)) for host in NEW]
 UNDEPLOYED = stop(make("es7", log=EMPTY, file_votes=None, size=0))
 CUT_OFF = [*HEALTHY[:3], *ORPHANS]
 
-ALLOWED: dict[str, tuple[list[Node], steps.Request]] = {
+ALLOWED: dict[str, tuple[list[FailoverNode], steps.Request]] = {
     "the leader's database is unknown": (vary(HEALTHY, "es2", {"database": ""}), ask()),
     "an old node sees the new leader": (vary(TWO_SITES, "es1", leader="es4"), ask()),
     "old nodes return as replicas while a voter is absent": (TWO_SITES[:5], ask(absent_voters=["es6"])),
@@ -443,7 +448,7 @@ def test_a_safe_run_is_not_refused(case: str) -> None:
 
 
 # The nodes, the request, and a pattern for the refusal with its hint and its remedies.
-REFUSED_SITUATIONS: dict[str, tuple[list[Node], steps.Request, str]] = {
+REFUSED_SITUATIONS: dict[str, tuple[list[FailoverNode], steps.Request, str]] = {
     "a foreign replica has the longest log": (
         [orphan("es7", end=900, log=FOREIGN), *ORPHANS],
         AFTER_A_LOSS,
@@ -567,7 +572,7 @@ def test_a_play_needs_neither_lost_hosts_nor_hosts_without_nodes() -> None:
 
 
 @pytest.mark.parametrize(("nodes", "stopped"), [(ORPHANS, "all nodes"), (TWO_SITES, "the nodes of es1, es2, es3")])
-def test_the_operator_is_told_which_nodes_will_stop(nodes: list[Node], stopped: str) -> None:
+def test_the_operator_is_told_which_nodes_will_stop(nodes: list[FailoverNode], stopped: str) -> None:
     question = refusals.require_confirmation(divide(nodes, ()), ask())
     assert question
     assert f"stops {stopped}, and" in question.text
@@ -583,7 +588,7 @@ def test_the_operator_is_told_which_nodes_will_stop(nodes: list[Node], stopped: 
         pytest.param(ONLY_MARKED, 3, True, id="killed after the marks"),
     ],
 )
-def test_all_nodes_stop_only_for_a_failover(nodes: list[Node], size: int, is_needed: bool) -> None:
+def test_all_nodes_stop_only_for_a_failover(nodes: list[FailoverNode], size: int, is_needed: bool) -> None:
     assert steps.needs_full_stop(divide(nodes, ()), ask(size=size)) == is_needed
 
 
@@ -600,7 +605,7 @@ def test_all_nodes_stop_only_for_a_failover(nodes: list[Node], size: int, is_nee
         ),
     ],
 )
-def test_only_corrupt_nodes_that_are_not_needed_stay_stopped(nodes: list[Node], left: list[str]) -> None:
+def test_only_corrupt_nodes_that_are_not_needed_stay_stopped(nodes: list[FailoverNode], left: list[str]) -> None:
     assert [node.host for node in steps.list_left_stopped(divide(nodes, ()), ask())] == left
 
 
@@ -646,7 +651,7 @@ def test_no_node_is_rewound_without_a_log_to_follow() -> None:
         ),
     ],
 )
-def test_the_order_of_swaps(nodes: list[Node], order: str) -> None:
+def test_the_order_of_swaps(nodes: list[FailoverNode], order: str) -> None:
     found = decide(nodes, ask())
     assert " ".join(",".join(step["starts"]) or "wait" for step in found) == order
     assert set(found[0]["follow"]) == {*found[0]["starts"], *(node.host for node in nodes if node.runs)}

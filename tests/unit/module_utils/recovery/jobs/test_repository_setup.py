@@ -12,7 +12,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import repository_setup
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.repository_setup import Request
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.repository_setup import SetupRequest
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     contents,
     host_setup,
@@ -32,7 +32,7 @@ def test_each_change_needs_its_own_permission(tmp_path: Path, monkeypatch: pytes
         return repository_setup.set_up(usual._replace(**given), check=check)
 
     monkeypatch.setattr(os, "fsync", lambda _descriptor: None)
-    usual = Request(Settings(str(tmp_path / "share")), "orders", tmp_path / "repository.json")
+    usual = SetupRequest(Settings(str(tmp_path / "share")), "orders", tmp_path / "repository.json")
     assert run(leave=SetupPermissions(forgets=True)).is_missing
     assert run(leave=CREATES, check=True).is_changed
     assert run(check=True).lines[0].startswith("Would begin a new")
@@ -50,9 +50,9 @@ def test_the_advice_for_another_database_suits_an_unmanaged_node(bucket: Bucket,
     (site := bucket.deploy("es1")).write("a")
     site.back_up()
     monkeypatch.setattr(rclone_setup, "provide", mock.Mock(return_value=None))
-    monkeypatch.setattr(host_setup, "set_up", mock.Mock(return_value=host_setup.Outcome(id="a")))
+    monkeypatch.setattr(host_setup, "set_up", mock.Mock(return_value=host_setup.SetupOutcome(id="a")))
     wanted = Settings(str(bucket.root.parent))
-    request = Request(wanted, "orders", Path(bucket.settings), database="another", is_unmanaged=True)
+    request = SetupRequest(wanted, "orders", Path(bucket.settings), database="another", is_unmanaged=True)
     assert "backup_export" in str(repository_setup.set_up(request, check=True))
 
 
@@ -67,6 +67,6 @@ def test_the_verification_of_a_former_repository_is_forgotten(bucket: Bucket, mo
         ("new", False, False),
     ):
         wanted = Settings(str(bucket.folder / name))
-        request = Request(wanted, "orders", Path(bucket.settings), CREATES, data=[str(bucket.folder)])
+        request = SetupRequest(wanted, "orders", Path(bucket.settings), CREATES, data=[str(bucket.folder)])
         repository_setup.set_up(request, check=check)
         assert note.exists() == stays

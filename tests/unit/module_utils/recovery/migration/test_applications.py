@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migrat
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.client_settings import (
     ClientSettings,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Login, Node
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Login, MigrationNode
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import ChunkFile, Listing
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import (
     Cluster,
@@ -41,7 +41,7 @@ def describe(name: str, version: str, *options: t.Mapping[str, object], config: 
     nodes = []
     for number, own in enumerate(options, 1):
         address = {"NodeIp" if int(version.partition(".")[0]) >= 23 else "ExtIp": f"10.0.0.{number}"}
-        nodes.append(Node(f"{name}{number}/database", config, "", "", options={**address, **own}))
+        nodes.append(MigrationNode(f"{name}{number}/database", config, "", "", options={**address, **own}))
     return Cluster(name, name, version, nodes)
 
 

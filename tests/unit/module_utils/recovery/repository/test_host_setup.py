@@ -28,7 +28,7 @@ from tests.doubles.backup_repository import create, make_settings, needs_rclone
 if t.TYPE_CHECKING:
     from pathlib import Path
 
-Outcome = host_setup.Outcome
+Outcome = host_setup.SetupOutcome
 WOULD_BEGIN = Outcome(is_changed=True, is_missing=True, warnings=[])
 CREATE = host_setup.SetupPermissions(creates=True)
 GOOD = {"repository": "store:backups/", "remotes": {"store": {"type": "s3", "v2_auth": True}}, "passphrase": "hidden"}

@@ -27,7 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.running
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.joining import NodeExited
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome, Steps
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import ServiceOutcome, Steps
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
 from tests.doubles.waited_time import WaitedTime
@@ -56,7 +56,7 @@ class Host:
     nodes, opened, works_until, last_pid = (PLACE,), ("db",), 0, MAIN
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
-        self.alive, self.done, self.result, self.clock = {MAIN: 1}, [], Outcome(), WaitedTime(monkeypatch)
+        self.alive, self.done, self.result, self.clock = {MAIN: 1}, [], ServiceOutcome(), WaitedTime(monkeypatch)
         self.provider, self.alarm_s = self, 30
         self.patch = patch = monkeypatch.setattr
         patch(control, "procfs", self)
@@ -109,7 +109,7 @@ class Host:
         self.done.append("stop")
         self._end(self.main, "stop")
 
-    def install(self, _result: Outcome, *, present: bool | None, enabled: bool | None, is_dry_run: bool) -> None:
+    def install(self, _result: ServiceOutcome, *, present: bool | None, enabled: bool | None, is_dry_run: bool) -> None:
         self.done += [] if is_dry_run else [f"present {present}, enabled {enabled}"]
 
     def __getattr__(self, name: str) -> t.Callable[..., object]:
@@ -143,7 +143,7 @@ class Host:
         }
         return answers[name]
 
-    def let_in(self, _result: Outcome, *, runs: bool) -> t.ContextManager[bool]:
+    def let_in(self, _result: ServiceOutcome, *, runs: bool) -> t.ContextManager[bool]:
         assert runs == bool(self.alive)
         return contextlib.nullcontext(self.is_let_in)
 
@@ -560,8 +560,8 @@ def test_an_exit_before_the_join_is_an_error_at_once_if_its_cause_is_known(
     assert failed.type is error if error else bool(host.done[-1]) != host.active
 
 
-def verify(service: control.Control) -> Outcome:
-    result = Outcome()
+def verify(service: control.Control) -> ServiceOutcome:
+    result = ServiceOutcome()
     service.look("started")
     service.settle(result, "started")
     return result
@@ -605,7 +605,7 @@ def test_check_mode_expects_nothing_that_an_earlier_task_would_have_made(host: H
     with expect("node a failed"):
         verify(host.make({**MANAGER, **FAILS}))
     assert verify(host.make(is_dry_run=True)).answer == ANSWER
-    assert verify(host.make({"effective": None}, is_dry_run=True)) == Outcome()
+    assert verify(host.make({"effective": None}, is_dry_run=True)) == ServiceOutcome()
 
 
 @pytest.mark.parametrize(

@@ -14,7 +14,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.node_files import LinuxNodeFiles
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import diagnosis
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import admission
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Node, StartReason
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import (
+    StartingNode,
+    StartReason,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
 from tests.doubles.database import Database
 
@@ -39,7 +42,7 @@ def open_files(place: Place, *, verifies: bool = False) -> LinuxNodeFiles:
 def test_data_that_seem_sound_are_verified_once_before_a_start(
     place: Place, monkeypatch: pytest.MonkeyPatch, facts: dict[str, t.Any]
 ) -> None:
-    node = Node(place, **{"data": object(), **facts})
+    node = StartingNode(place, **{"data": object(), **facts})
     monkeypatch.setattr(admission, "read_node", lambda _place, **_facts: node)
     monkeypatch.setattr(diagnosis, "diagnose_service", lambda *_node, **_limit: ["found"])
     files = open_files(place, verifies=True)

@@ -27,7 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.running
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import conditions, holds
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import ServiceOutcome
 
 
 class Steps:
@@ -91,7 +91,7 @@ def start(log, *, fails=(), previous=(), lost=False):
         return {"state": "calm"}
 
     permitted = SimpleNamespace(wait_until_back=wait_until_back, keep=lambda: log.append("keep"))
-    result = Outcome()
+    result = ServiceOutcome()
     Noted(log, Steps("eventstore", log, fails=previous), fails=fails).begin(result, permitted)
     return result
 
@@ -130,7 +130,7 @@ class Machine:
         self.bar.touch()
         self.own, self.package = {"Db": f"{path}/old"}, {"Db": f"{path}/old"}
         self.last = self.planned = self.packaged = "24.10.14"
-        self.noted, self.strays, self.result = f"{path}/old", [], Outcome()
+        self.noted, self.strays, self.result = f"{path}/old", [], ServiceOutcome()
         self.program, self.unreadable = path / "eventstored", ""
         monkeypatch.setattr(systemd, "UNITS", path / "units")
         monkeypatch.setattr(systemd, "show", lambda _unit, *names: {name: self.shown.get(name, "") for name in names})
@@ -268,7 +268,7 @@ def test_a_running_node_that_would_be_another_one_is_not_stopped(machine, monkey
 
 def test_a_node_without_a_way_back_is_not_stopped(log):
     with pytest.raises(ServiceError, match="a rollback would be impossible"):
-        Noted(log, Steps("eventstore", log, program="/absent")).prepare(Outcome(), present=True)
+        Noted(log, Steps("eventstore", log, program="/absent")).prepare(ServiceOutcome(), present=True)
     assert log == []
 
 
@@ -285,7 +285,7 @@ def test_a_run_that_was_killed_is_finished_without_a_stop(log, monkeypatch):
 
         def bring_to(self, state, _result):
             log.append(f"{self._name} {state}")
-            return Outcome()
+            return ServiceOutcome()
 
     monkeypatch.setattr(replacement, "Control", Control)
     assert replacement.replace_service(own, "eventstore", "started")[0] is own
@@ -312,7 +312,7 @@ def package(monkeypatch, tmp_path):
 
 def test_the_way_back_releases_only_what_the_take_over_has_put_on_hold(package):
     provider, asked, bar = package
-    result = Outcome()
+    result = ServiceOutcome()
     provider.install(result, enabled=False, is_dry_run=False)
     assert "AssertPathExists=" in bar.read_text()
     provider.install(result, enabled=True, is_dry_run=True)
@@ -357,7 +357,7 @@ def test_each_change_of_the_package_unit_is_made_once_and_synced(
         assert bool(provider.obstacles(is_dry_run=False)) == (state == "not-found")
         return [command.split()[0] for command in asked]
 
-    (_provider, asked, bar), result = package, Outcome()
+    (_provider, asked, bar), result = package, ServiceOutcome()
     bar.parent.mkdir()
     monkeypatch.setattr(replacement.atomic, "sync_tree", lambda _directory: asked.append("sync"))
     monkeypatch.setattr(replacement.vendor, "list_database_packages", lambda _run: [])
@@ -371,7 +371,7 @@ def test_each_change_of_the_package_unit_is_made_once_and_synced(
 
 
 def test_a_package_that_stays_on_hold_is_reported(package: t.Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    provider, result = package[0], Outcome()
+    provider, result = package[0], ServiceOutcome()
     provider.install(result, enabled=False, is_dry_run=False)
     monkeypatch.setattr(programs, "run", lambda _argv: (1, "", "locked"))
     provider.install(result, enabled=True, is_dry_run=False)
@@ -393,12 +393,12 @@ def test_the_service_that_runs_the_node_is_stopped_with_the_confirmation(
     monkeypatch.setattr(Control, "stop", lambda service, _result, confirm: log.append(f"{service.name} {confirm()}"))
     old, new = Steps("old", log).running, Steps("new", log).running
     for old.provider.is_active in (lambda: True, lambda: False):
-        Replacement(new, Control(old), "old", "new").stop(Outcome(), lambda: "confirmed")
+        Replacement(new, Control(old), "old", "new").stop(ServiceOutcome(), lambda: "confirmed")
     assert log == ["old confirmed", "new confirmed"]
 
 
 def test_check_mode_shows_only_the_new_unit(log: list[str]) -> None:
-    Noted(log, Steps("eventstore", log), is_dry_run=True).begin(Outcome(), None)
+    Noted(log, Steps("eventstore", log), is_dry_run=True).begin(ServiceOutcome(), None)
     assert log == ["es-orders enabled"]
 
 
@@ -406,7 +406,7 @@ def test_the_data_are_noted_before_the_first_start_in_the_new_service(log: list[
     nodes = [Place(f"{machine.path}/{db}.yaml", f"{machine.path}/{db}", "", False, "Db") for db in ("old", "no")]
     made = Noted(log, Steps("eventstore", log))
     made.running.places = lambda: nodes
-    made.go(Outcome())
+    made.go(ServiceOutcome())
     assert [history_marker.read_directory(node.config) for node in nodes] == [nodes[0].db, None]
 
 

@@ -13,7 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import secondary_indexes
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.upgrade import StagedFiles, Upgrade
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import ServiceOutcome
 from lab.node.modern.secondary_indexes import BINDER_ERROR, open_file
 
 V24, V25, V260, V261 = "24.10.14", "25.1.4", "26.0.4", "26.1.2"
@@ -44,7 +44,7 @@ def change(db: Path, start: str, end: str, *, fails: str = "", is_dry_run: bool 
     previous = Mock(start=lambda _result: run(start))
     upgrade = Upgrade(running, previous, StagedFiles(start, end, ()), revive=True, is_dry_run=is_dry_run)
     vars(upgrade).update(start=lambda _result: run(end, fails), stop=Mock(), verify=Mock())
-    result = Outcome()
+    result = ServiceOutcome()
     upgrade.begin(result, Mock())
     return result.warnings
 

@@ -27,7 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.definin
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.readiness import Readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import place
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import ServiceOutcome
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.rejoin import OthersAway
 from tests.doubles.waited_time import WaitedTime
 
@@ -108,7 +108,7 @@ def upgrade(log, monkeypatch):
             keep=keep,
             find_leader_version=lambda: master,
         )
-        result = Outcome()
+        result = ServiceOutcome()
         made = Noted(log, Steps("old", log, fails=previous), files, revive=revive, **new)
         made.begin(result, permitted)
         return result
@@ -214,11 +214,11 @@ def test_a_node_that_was_rolled_back_is_not_said_to_be_left_running():
 
 def test_an_upgrade_needs_its_way_back_unless_it_is_given_up(log):
     old, files = Steps("old", log), SimpleNamespace(start="4.0.3", end="4.1.4")
-    Noted(log, old, files, revive=True).prepare(Outcome(), present=True)
+    Noted(log, old, files, revive=True).prepare(ServiceOutcome(), present=True)
     old.running.definition.program = "/none/4.0.3/eventstored"
-    Noted(log, old, files, revive=False).prepare(Outcome(), present=True)
+    Noted(log, old, files, revive=False).prepare(ServiceOutcome(), present=True)
     with pytest.raises(ServiceError, match=r"/none/4\.0\.3/eventstored: the program of 4\.0\.3 is missing"):
-        Noted(log, old, files, revive=True).prepare(Outcome(), present=True)
+        Noted(log, old, files, revive=True).prepare(ServiceOutcome(), present=True)
     assert log == []
 
 
@@ -237,7 +237,7 @@ def test_the_way_back_is_to_what_a_node_of_the_previous_version_needs(tmp_path):
     assert made._previous.running.definition.environment == {"LD_LIBRARY_PATH": "/opt/5"}
 
 
-def test_check_mode_changes_nothing(upgrade: t.Callable[..., Outcome], log: list[str]) -> None:
+def test_check_mode_changes_nothing(upgrade: t.Callable[..., ServiceOutcome], log: list[str]) -> None:
     upgrade(given={"is_dry_run": True})
     assert log == []
 
@@ -246,7 +246,7 @@ def test_the_way_back_of_a_manager_needs_the_program_of_its_nodes(log: list[str]
     def prepare(kind: str, options: dict[str, str] | None) -> None:
         old = Steps("old", log)
         old.running.definition.kind, old.running.effective = kind, options and SimpleNamespace(value=options.get)
-        Noted(log, old, StagedFiles("4.0.3", "4.1.4", ()), revive=True).prepare(Outcome(), present=True)
+        Noted(log, old, StagedFiles("4.0.3", "4.1.4", ()), revive=True).prepare(ServiceOutcome(), present=True)
 
     prepare("manager", None)
     prepare("manager", {"NodeExecutable": ""})
@@ -256,7 +256,7 @@ def test_the_way_back_of_a_manager_needs_the_program_of_its_nodes(log: list[str]
 
 
 def test_a_slow_node_gets_the_stall_time_before_a_rollback_and_one_that_keeps_exiting_none(
-    upgrade: t.Callable[..., Outcome], monkeypatch: pytest.MonkeyPatch
+    upgrade: t.Callable[..., ServiceOutcome], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     clock, given = WaitedTime(monkeypatch), {"cluster": SimpleNamespace(operation=Operation(), stall_s=10)}
     upgrade(given=given)
@@ -266,7 +266,9 @@ def test_a_slow_node_gets_the_stall_time_before_a_rollback_and_one_that_keeps_ex
         assert clock.now == seconds
 
 
-def test_a_rollback_that_is_forbidden_is_not_made_for_lack_of_a_leader(upgrade: t.Callable[..., Outcome]) -> None:
+def test_a_rollback_that_is_forbidden_is_not_made_for_lack_of_a_leader(
+    upgrade: t.Callable[..., ServiceOutcome],
+) -> None:
     with pytest.raises(ServiceError, match="It is stopped"):
         upgrade(revive=False, lost="positions are lost", fails=["start"])
 

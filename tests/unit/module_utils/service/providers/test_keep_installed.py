@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.files impo
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import task
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import ServiceOutcome
 from tests.doubles.service_tasks import make_task
 from tests.unit.module_utils.service.providers.test_systemd_provider import Systemd
 
@@ -62,7 +62,7 @@ class Host:
         found = re.search(r"/(\d+\.\d+\.\d+)/", argv[0])
         return 0, f"EventStoreDB version {found[1] if found else '24.10.14'}.0", ""
 
-    def _install(self, service: control.Control, result: Outcome) -> Outcome:
+    def _install(self, service: control.Control, result: ServiceOutcome) -> ServiceOutcome:
         self.running = service.running
         service.prepare(result, present=True)
         service.install(result, present=True, enabled=None)

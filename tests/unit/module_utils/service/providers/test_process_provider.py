@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import acc
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import daemon, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.daemon import ProcessProvider, Record
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import ServiceOutcome
 from tests.doubles.waited_time import WaitedTime
 
 ARGV = ("/opt/es/node", "--config", "/etc/es.yaml")
@@ -100,7 +100,7 @@ def test_a_stop_is_recorded_for_the_restarter(host: Host) -> None:
 
 def test_only_a_real_removal_deletes_the_pid_file(host: Host) -> None:
     def install(present: bool | None, check: bool = False) -> tuple[bool, bool]:
-        result = Outcome()
+        result = ServiceOutcome()
         host.provide().install(result, present=present, is_dry_run=check)
         return result.changed, host.pid_file.exists()
 

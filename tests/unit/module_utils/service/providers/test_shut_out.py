@@ -11,7 +11,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import names
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import shut_out, systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import ServiceOutcome
 
 
 @pytest.fixture
@@ -33,7 +33,7 @@ def loaded(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> list[str]:
 
 
 def apply(deny: t.Sequence[str] = (), admit: t.Sequence[str] = (), *, is_dry_run: bool = False) -> bool:
-    result = Outcome()
+    result = ServiceOutcome()
     shut_out.apply("es", {"deny": list(deny), "admit": list(admit)}, result, is_dry_run=is_dry_run)
     return result.changed
 

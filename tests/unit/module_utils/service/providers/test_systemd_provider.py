@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.provide
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.unit_files import SystemdProvider
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import ServiceOutcome
 
 NODE = Definition("es", "database", ("/opt/100%/node", "$a b"))
 DROP_IN, FOREIGN = "es.service.d/es_service.conf", "[Service]\nExecStart=/bin/theirs\n"
@@ -53,8 +53,8 @@ class Systemd:
 
     def install(
         self, present: bool | None = True, enabled: bool | None = None, check: bool = False, **changes: t.Any
-    ) -> Outcome:
-        result, self.told = Outcome(), []
+    ) -> ServiceOutcome:
+        result, self.told = ServiceOutcome(), []
         SystemdProvider(replace(NODE, **changes)).install(result, present=present, enabled=enabled, is_dry_run=check)
         return result
 

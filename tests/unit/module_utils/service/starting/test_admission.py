@@ -26,9 +26,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.startin
     describe_cluster,
     read_node,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Node, StartReason
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import (
+    StartingNode,
+    StartReason,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import ServiceOutcome
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, node
@@ -65,7 +68,7 @@ class Host:
     def __init__(self, root: Path, clock: WaitedTime) -> None:
         self.root, self.clock, self.answers, self.keeps_down = root, clock, ONE_DOWN, False
         self.size = 3
-        self.nodes: list[Node] = []
+        self.nodes: list[StartingNode] = []
         self.done: list[str] = []
         self.occasions: list[StartReason] = []
 
@@ -84,7 +87,7 @@ class Host:
             Path(f"{at.config}.data").write_text(f"{at.db}\n")
             for path in (f"{at.config}.history", f"{at.db}/log-history"):
                 Path(path).write_text(mark.line if mark else "")
-        self.nodes.append(Node(at, **{"data": DATA, **facts}))
+        self.nodes.append(StartingNode(at, **{"data": DATA, **facts}))
         return at
 
     def admit(self, *, empty: bool = False, check: bool = False, alone: bool = False, **cluster: t.Any) -> Admission:
@@ -99,7 +102,7 @@ class Host:
         admission.decide(occasion)
         return admission
 
-    def look(self, occasion: StartReason) -> list[Node]:
+    def look(self, occasion: StartReason) -> list[StartingNode]:
         self.occasions.append(occasion)
         return [
             replace(
@@ -134,7 +137,7 @@ class Host:
 
     def start(self, admission: Admission, *, runs: bool = False) -> tuple[bool, bool]:
         """Return whether a node that was kept down may start, and whether a change is reported."""
-        result = Outcome()
+        result = ServiceOutcome()
         with admission.let_in(result, runs=runs) as is_let_in:
             self.done.append("start")
         return is_let_in, result.changed
@@ -201,7 +204,7 @@ def test_a_manager_that_cannot_keep_a_new_node_down_needs_the_quorum(
 
 def test_a_manager_starts_no_new_replica_of_a_corrupt_leader(host: Host) -> None:
     host.add(2)
-    host.nodes.append(Node(replace(PLACES[3], config=f"{host.root}/replica.yaml", votes=False), is_new=True))
+    host.nodes.append(StartingNode(replace(PLACES[3], config=f"{host.root}/replica.yaml", votes=False), is_new=True))
     host.keeps_down = True
     with pytest.raises(ServiceError, match="has a corrupt chunk"):
         host.decide(corrupt=["n1"])
@@ -275,7 +278,7 @@ def test_only_release_hold_outside_an_operation_abandons_a_restore(
 
 
 def test_the_operation_releases_its_hold_before_the_start(host: Host) -> None:
-    at, result = host.add(), Outcome()
+    at, result = host.add(), ServiceOutcome()
     holds.acquire(at.config, "patch", "ann")
     with host.decide(hold="patch").let_in(result) as is_let_in:
         assert (is_let_in, result.changed, holds.read_hold(at.config)) == (True, True, None)
@@ -286,7 +289,7 @@ def test_a_dry_run_reports_and_changes_nothing(host: Host) -> None:
     lost, corrupt = host.add(3, **LOST), host.add(4, **CORRUPT)
     holds.acquire(lost.config, "restore", "ann")
     holds.note_restore(lost.config, "b@1")
-    before, result = host.read_files(), Outcome()
+    before, result = host.read_files(), ServiceOutcome()
     admission = host.decide(check=True, empty=True, release_hold=True)
     admission.put_aside(result, [corrupt])
     assert (result.changed, host.start(admission)) == (True, (True, True))
@@ -296,7 +299,7 @@ def test_a_dry_run_reports_and_changes_nothing(host: Host) -> None:
 def test_start_empty_moves_only_unfit_data_aside(host: Host) -> None:
     host.make_room()
     host.add(3, **LOST)
-    unfit, sound, result = host.add(4, is_half_restored=True, **LOST), host.add(5), Outcome()
+    unfit, sound, result = host.add(4, is_half_restored=True, **LOST), host.add(5), ServiceOutcome()
     admission = host.decide(empty=True)
     assert (admission.list_unfit(), admission.list_damaged()) == ([unfit], [sound])
     admission.put_aside(result, [sound])
@@ -395,7 +398,7 @@ def test_exchanged_data_are_accepted_for_a_node_that_is_to_start(
 
 def test_a_node_in_memory_or_without_a_directory_gets_no_mark(host: Host) -> None:
     at = host.add(3, data=None)
-    host.nodes = [Node(replace(at, in_memory=True)), Node(replace(at, db=f"{at.db}/absent"))]
+    host.nodes = [StartingNode(replace(at, in_memory=True)), StartingNode(replace(at, db=f"{at.db}/absent"))]
     before = host.read_files()
     assert (host.start(host.decide()), host.read_files()) == ((False, False), before)
 
@@ -534,7 +537,7 @@ def test_an_empty_node_assumes_no_history_while_any_other_is_unseen(host: Host, 
 
 
 def test_no_new_node_copies_a_corrupt_leader_beside_a_node_with_data(host: Host) -> None:
-    host.nodes.append(Node(replace(PLACES[3], config=f"{host.root}/replica.yaml", votes=False), is_new=True))
+    host.nodes.append(StartingNode(replace(PLACES[3], config=f"{host.root}/replica.yaml", votes=False), is_new=True))
     host.add(2)
     with pytest.raises(ServiceError, match="has a corrupt chunk"):
         host.decide(corrupt=["n1"])
@@ -587,7 +590,7 @@ def test_a_start_that_has_hung_releases_no_hold_that_was_taken_over_meanwhile(ho
     holds.acquire(config, holds.MIGRATE, "me")
     admission = host.decide(hold=holds.MIGRATE, hold_owner="me")
     holds.acquire(config, holds.MIGRATE, holder)
-    with contextlib.suppress(ServiceError), admission.let_in(Outcome()):
+    with contextlib.suppress(ServiceError), admission.let_in(ServiceOutcome()):
         assert holder == "me"
     assert bool(holds.read_hold(config)) == (holder != "me")
 

@@ -24,8 +24,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.identi
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import conditions
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.admission import Admission
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import (
-    Node,
     StartContext,
+    StartingNode,
     StartReason,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import Hold
@@ -35,7 +35,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.startin
     Survey,
     Unanswered,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import ServiceOutcome
 from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, node
 from tests.doubles.service_tasks import make_client
 
@@ -63,9 +63,9 @@ def replica_place() -> Place:
 MARK = Mark("a" * 32, "original", "4.1.4")
 NEWER = MARK._replace(version="5.0.11")
 DATA = Data("/db", 1, 4096, 1000, 0, b"", "one")
-SOUND = Node(place(), data=DATA, last=LastData("/db", (MARK,), MARK))
-NEW = Node(place(), is_new=True)
-LOST = Node(place(), losses=[Problem("data-missing", "gone", sentences.EMPTY_HINT)])
+SOUND = StartingNode(place(), data=DATA, last=LastData("/db", (MARK,), MARK))
+NEW = StartingNode(place(), is_new=True)
+LOST = StartingNode(place(), losses=[Problem("data-missing", "gone", sentences.EMPTY_HINT)])
 HELD = replace(SOUND, hold=Hold("patch", "ann@laptop:17:es3", "noon"))
 OTHER = replace(SOUND, data=replace(DATA, identity="other"))
 EXCHANGED = replace(SOUND, last=LastData("/db", (MARK,), MARK._replace(token="b" * 32)))
@@ -78,7 +78,7 @@ BOTH = {"n1": "one/original", "n2": "one/original"}
 class Start(t.NamedTuple):
     """A start of n3. ``cluster``: what differs in that option. ``sweeps``: the last one stays."""
 
-    node: Node
+    node: StartingNode
     cluster: t.Mapping[str, t.Any] = {}
     sweeps: t.Sequence[t.Any] = (ONE_DOWN,)
     occasion: StartReason = StartReason.START
@@ -92,7 +92,7 @@ def decide(start: Start) -> ServiceError | None:
     class Files:
         keeps_down = False
 
-        def look(self, _occasion: StartReason) -> list[Node]:
+        def look(self, _occasion: StartReason) -> list[StartingNode]:
             return [start.node]
 
     sweeps = list(start.sweeps)
@@ -272,7 +272,7 @@ def test_a_manager_gets_its_new_node_only_when_the_others_have_quorum(
     admission = Admission(files, make_client(given), **options)
     monkeypatch.setattr(query, "ask", lambda *_asked: ALL_DOWN)
     admission.decide(StartReason.START)
-    with admission.let_in(Outcome()):
+    with admission.let_in(ServiceOutcome()):
         assert note.read_text() == "/db\n"
     monkeypatch.setattr(query, "ask", lambda *_asked: sweep)
     warnings = admission.let_in_later()
@@ -329,11 +329,13 @@ def make_cluster(*data: NodeData, starting: t.Container[int] = (), **changes: t.
 SEEN = make_cluster(FULL, FULL)
 
 
-def make_case(*nodes: Node, occasion: StartReason = START, cluster: t.Any = SEEN, **more: t.Any) -> StartContext:
+def make_case(
+    *nodes: StartingNode, occasion: StartReason = START, cluster: t.Any = SEEN, **more: t.Any
+) -> StartContext:
     return StartContext("es", "4.1.4", occasion, nodes, cluster, **more)
 
 
-def runs(stopped: Node) -> Node:
+def runs(stopped: StartingNode) -> StartingNode:
     return replace(stopped, runs=True)
 
 
@@ -434,7 +436,7 @@ def test_data_are_in_question_only_for_a_node_that_is_about_to_join_with_them(ca
     assert find_refusal_code(case) == code
 
 
-def make_fourth_node(*, is_replica: bool) -> Node:
+def make_fourth_node(*, is_replica: bool) -> StartingNode:
     text = f"NodeIp: 10.0.0.4\nInsecure: true\nDb: /db\nClusterSize: 2\nReadOnlyReplica: {is_replica}\n"
     effective = layers.effective(option_set("database", "24.10.14"), file=text)
     return replace(SOUND, place=make_place(effective, "/etc/database.yaml"))
@@ -514,7 +516,7 @@ def test_a_node_on_all_addresses_is_not_counted_twice_right_after_its_stop() -> 
 
 
 def start_unseen(
-    monkeypatch: pytest.MonkeyPatch, own: Node, survey: Survey, *sweeps: t.Any, enables: bool = False
+    monkeypatch: pytest.MonkeyPatch, own: StartingNode, survey: Survey, *sweeps: t.Any, enables: bool = False
 ) -> str:
     """Start or enable n3 in a task without the option cluster. Return "asks", the code of its refusal, or nothing."""
     left = list(sweeps)
@@ -551,7 +553,7 @@ def start_unseen(
     ],
 )
 def test_without_preflight_an_empty_voter_needs_a_quorum_or_a_look_at_the_other_hosts(
-    monkeypatch: pytest.MonkeyPatch, own: Node, survey: Survey, sweeps: t.Any, expected: str
+    monkeypatch: pytest.MonkeyPatch, own: StartingNode, survey: Survey, sweeps: t.Any, expected: str
 ) -> None:
     assert start_unseen(monkeypatch, own, survey, *sweeps) == expected
     assert start_unseen(monkeypatch, own, survey, *sweeps, enables=True) == expected
@@ -580,7 +582,7 @@ def test_an_own_play_is_told_how_to_copy_the_only_data(has_data: bool | None, is
 
 
 @pytest.mark.parametrize(("sibling", "has_data"), [(NEW, False), (SOUND, True)])
-def test_the_question_tells_of_the_other_nodes_of_a_manager(sibling: Node, has_data: bool) -> None:
+def test_the_question_tells_of_the_other_nodes_of_a_manager(sibling: StartingNode, has_data: bool) -> None:
     files = MagicMock(keeps_down=True, look=lambda _occasion: [NEW, replace(sibling, place=place("10.0.0.2"))])
     files.find_peers.return_value = None
     files.pose_question.return_value = Question(3, 2, [], [], [], {})

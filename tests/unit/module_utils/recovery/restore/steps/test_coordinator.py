@@ -35,7 +35,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.node_restore import (
     Look,
     Measurement,
-    Outcome,
+    RestoreOutcome,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.offsite import Offsite
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.plan import RestorePlan
@@ -63,7 +63,7 @@ EXECUTING_STEPS = ["draft", "stage", "relay", "receive", "abandon", "discard", "
 EXECUTING_STEPS += ["finish", "tidy", "summarize"]
 # What the functions for a host return, unless a test says otherwise.
 USUAL: Result = {"look": Look([]), "measure": Measurement(None), "stage": None, "list_scavenged": [], "list_away": []}
-USUAL |= {"replace": Outcome(True, 900), "put": Outcome(True, 900)}
+USUAL |= {"replace": RestoreOutcome(True, 900), "put": RestoreOutcome(True, 900)}
 
 
 class Notebook:
