@@ -20,7 +20,7 @@ _SPEC = {name: {"type": "list", "elements": "str"} for name in (PEERS, CLIENTS)}
 
 class Sources(t.NamedTuple):
     peers: t.Sequence[str]
-    clients: t.Sequence[str]
+    clients: t.Sequence[str] | None  # None leaves their rule as it is
 
 
 def read_sources(action: HostAction, arguments: Arguments) -> Sources | None:
@@ -39,7 +39,7 @@ def read_sources(action: HostAction, arguments: Arguments) -> Sources | None:
         if wrong := [repr(source) for source in sources or () if not _is_source(source)]:
             text = f"expected addresses, networks such as 10.1.0.0/16, or any, got {', '.join(wrong)}"
             raise _refuse(name, text, "Correct the option")
-    return Sources(given[PEERS], given[CLIENTS] or ())
+    return Sources(given[PEERS], given[CLIENTS])
 
 
 def _refuse(option: str, text: str, advice: str) -> ServiceError:
@@ -57,7 +57,8 @@ def close_on_linux(action: HostAction, ports: Result, sources: Sources) -> Resul
     """Bring the table to ``sources``. ``ports``: the result of Step.READ_PORTS."""
     service, check = require_success(ports)["service"], action.is_dry_run
     closed = decisions.select_ports(ports["listeners"])
-    return _report(service, host_calls.call(action, own_service.close, service, closed, sources.peers, check=check))
+    change = host_calls.call(action, own_service.close, service, closed, sources.peers, ports["seeds"], check=check)
+    return _report(service, change)
 
 
 def remove_on_linux(action: HostAction, service: str) -> Result:
@@ -75,4 +76,6 @@ def add_result(result: Result, of_firewall: Result) -> Result:
     if not of_firewall["changed"]:
         return result
     diffs = [diff for diff in (of_firewall["diff"], result.get("diff")) if diff]
+    if result.get("failed") and "msg" in result:
+        result = {**result, "msg": result["msg"].replace("Nothing was changed", "Only the firewall was changed")}
     return {**result, "changed": True, "diff": diffs}

@@ -33,7 +33,7 @@ def bring_to(host: WindowsHost, plan: Plan, state: str) -> dict[str, t.Any]:
 
 
 def bring_for_service(
-    host: WindowsHost, params: t.Mapping[str, t.Any], peers: t.Sequence[str], clients: t.Sequence[str]
+    host: WindowsHost, params: t.Mapping[str, t.Any], peers: t.Sequence[str], clients: t.Sequence[str] | None
 ) -> dict[str, t.Any]:
     """Do as ``bring_to`` for a task of es_service, whose ``params`` are validated. The ports are those in its files."""
     if params["state"] == State.ABSENT:
@@ -43,12 +43,16 @@ def bring_for_service(
     if own is None:  # a dry run before the files exist
         return {"changed": False}
     options = [each.by_name for each in (own, *([] if server.is_node else server.read_nodes(own)))]
-    return _set_rules(host, params["name"], windows_firewall.plan_rules(params["name"], options, peers, clients))
+    planned = windows_firewall.plan_rules(params["name"], options, peers, clients or ())
+    return _set_rules(host, params["name"], planned, only_peers=clients is None)
 
 
-def _set_rules(host: WindowsHost, prefix: str, planned: t.Mapping[str, windows_firewall.Rule]) -> dict[str, t.Any]:
+def _set_rules(
+    host: WindowsHost, prefix: str, planned: t.Mapping[str, windows_firewall.Rule], *, only_peers: bool = False
+) -> dict[str, t.Any]:
     """Bring the two rules with this prefix to the planned ones, and return the result of the task."""
-    names, result = windows_firewall.name_rules(script.check_service_name(prefix)), ServiceOutcome()
+    both, result = windows_firewall.name_rules(script.check_service_name(prefix)), ServiceOutcome()
+    names = both[:1] if only_peers else both
     found = _read(host, names)
     wanted = {name: _keep_used_ports(host, rule, found.get(name.lower())) for name, rule in planned.items()}
     for_peers = names[0]

@@ -862,6 +862,15 @@ def test_the_stream_filter_is_left_to_a_task_that_gives_its_size(es_config, path
     assert yaml.safe_load(path.read_text()).get(FILTER) == size
 
 
+@pytest.mark.parametrize(("in_use", "size"), [("Insecure: true\n", None), (f"Insecure: true\n{FILTER}: 0\n", 0)])
+def test_the_file_of_an_upgrade_has_the_stream_filter_as_the_file_in_use(es_config, path, in_use, size):
+    path.parent.mkdir(exist_ok=True)
+    path.write_text(in_use)
+    staged = path.with_name(f"{path.name}.26.0.4")
+    assert es_config(path=str(staged), version="26.0.4", options={"Insecure": True})["changed"]
+    assert yaml.safe_load(staged.read_text()).get(FILTER) == size
+
+
 def test_an_existing_file_keeps_the_stream_filter_on(es_config, path):
     path.parent.mkdir(exist_ok=True)
     path.write_text("Insecure: true\n")

@@ -37,7 +37,7 @@ def read(service: str) -> list[str]:
 
 
 def apply(service: str, change: ShutOut, result: ServiceOutcome, *, is_dry_run: bool) -> None:
-    """ShutOut the addresses without a restart. The unit need not exist yet."""
+    """Change the addresses without a restart. The unit need not exist yet."""
     path, unit, before = _locate(service), f"{service}.service", read(service)
     admitted = names.resolve_hosts(change["admit"], _RESOLVE_S).values()
     after = sorted({*before, *change["deny"]}.difference(found for found in admitted if isinstance(found, str)))
