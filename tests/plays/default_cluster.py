@@ -143,7 +143,7 @@ class Cluster(Rehearsals):
             parts = path.relative_to(folder).parts
             if parts[0] == "work" or "__pycache__" in parts or parts[2:3] == ("run",):
                 continue
-            if path.name.startswith("last-verification"):  # verify_data leaves its verdict for playbook status
+            if path.name.startswith(("last-verification", "last-numbering")):  # the verdicts of verify_data, for status
                 continue
             is_elected = len(self.hosts) > 1 and (path in active or _ELECTION.fullmatch(path.name))
             is_steady = path.is_file() and parts[2:3] != ("log",) and not is_elected
