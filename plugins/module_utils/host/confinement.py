@@ -72,12 +72,13 @@ def lend_to_stranger(directories: t.Sequence[Path]) -> t.Iterator[None]:
     try:
         for path in reversed(list(walk())):  # a directory last, so that nothing in it can be exchanged meanwhile
             with contextlib.suppress(OSError):  # the caller sees whether the file system has obeyed
-                os.chown(path, *STRANGER, follow_symlinks=False)
+                os.chown(path, STRANGER[0], -1, follow_symlinks=False)
         yield
     finally:
         for path in walk():
-            if path.lstat().st_uid == STRANGER[0]:
-                os.chown(path, owner.st_uid, owner.st_gid, follow_symlinks=False)
+            found = path.lstat()
+            if found.st_uid == STRANGER[0]:  # only a file that the server has made has its group
+                os.chown(path, owner.st_uid, owner.st_gid if found.st_gid == STRANGER[1] else -1, follow_symlinks=False)
 
 
 def build_limits(memory_bytes: int) -> list[str]:

@@ -7,7 +7,7 @@ import typing as t
 
 from ansible.utils.display import Display
 
-from ...module_utils.common.errors import Playbook, Remedy, end_sentence
+from ...module_utils.common.errors import Again, Remedy, end_sentence
 from ...module_utils.host.coordination import ModuleFailed
 from ...module_utils.recovery.jobs import settings, stored_login, units
 from ..common import admin_login, host_calls
@@ -50,7 +50,7 @@ def update_after_users(action: Action, changes: t.Iterable[str]) -> list[str]:
             failures.append(f"{host}: {end_sentence(str(error))}")
     is_new = f"{action.login.user}: password" in changes or admin_login.find_lasting(action) != action.login
     if failures and is_new and not action.is_dry_run:
-        remedy = Remedy("When these hosts can be reached", Playbook("site"))
+        remedy = Remedy("When these hosts can be reached", Again())
         text = f"The users are set, but the scheduled scavenge still has the old password of {action.login.user}."
         raise TaskFailure("\n".join([text, *failures, str(remedy)]), remedies=[remedy])
     for failure in failures:

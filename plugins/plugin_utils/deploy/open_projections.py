@@ -40,7 +40,7 @@ def require_closed(action: Action, running: Plan) -> None:
     # The streams that projections have written on 5.x stay, even if they are turned off since.
     is_from_other_version = any(node["version"] and not _has_open_version(node) for node in deployed)
     has_projections = _has_projections(plan, [node["options"] or {} for node in deployed])
-    if not (has_projections or (is_from_other_version and _has_links(action, running))):
+    if not (has_projections or (is_from_other_version and _may_have_links(action, running))):
         return
     if any(_is_open(node) or (node["options"] or {}).get("Insecure") for node in deployed):
         return
@@ -55,7 +55,7 @@ def require_closed_copy(action: Action, old: Plan, new: Plan, options: t.Iterabl
     inventory = Reader.of_host(next(iter(new["hosts"])), action.variables["hostvars"])
     if not _can_be_open(new) or _is_accepted(inventory):
         return
-    if (_has_projections(new, options) or _has_links(action, old)) and not _serves_strangers(action, old):
+    if (_has_projections(new, options) or _may_have_links(action, old)) and not _serves_strangers(action, old):
         _refuse(new)
 
 
@@ -64,7 +64,7 @@ def check(action: Action, looks: HostStates) -> list[Problem]:
     nodes = list(filter(_has_open_version, _list_deployed(looks)))
     if not nodes or _is_accepted(Reader.of(action)):
         return []
-    if not (any(map(_is_open, nodes)) or _has_links(action, action.plan)):
+    if not (any(map(_is_open, nodes)) or _ask(action, action.plan, access.shows_links_to_strangers)):
         return []
     return [access.report_open_projections(str(nodes[0]["version"]), is_planned=False)]
 
@@ -128,8 +128,8 @@ def _serves_strangers(action: Action, plan: Plan) -> bool:
     return _ask(action, plan, access.serves_strangers)
 
 
-def _has_links(action: Action, plan: Plan) -> bool:
-    return _ask(action, plan, access.shows_links_to_strangers)
+def _may_have_links(action: Action, plan: Plan) -> bool:
+    return _ask(action, plan, access.may_show_links_to_strangers)
 
 
 def _ask(action: Action, plan: Plan, question: t.Callable[[Target, ssl.SSLContext | None], bool]) -> bool:

@@ -9,6 +9,7 @@ from ...module_utils.common.endpoint import Endpoint, is_any, is_ip
 from ...module_utils.common.errors import HostError, Problem
 from ...module_utils.config import windows_firewall
 from ...module_utils.config.plan_types import MachinePlan, Plan, list_machine_servers
+from ...module_utils.deploy.replication_port import own_service
 from ...module_utils.host.windows import answers, script
 from ...module_utils.service.states import ServiceOutcome, State
 from ..common.windows_host import WindowsHost
@@ -42,6 +43,8 @@ def bring_for_service(
     own = server.files(required=not host.is_dry_run).effective
     if own is None:  # a dry run before the files exist
         return {"changed": False}
+    if not own.value("DiscoverViaDns"):
+        own_service.require_listed(params["name"], peers, [str(seed) for seed in own.value("GossipSeed") or ()])
     options = [each.by_name for each in (own, *([] if server.is_node else server.read_nodes(own)))]
     planned = windows_firewall.plan_rules(params["name"], options, peers, clients or ())
     return _set_rules(host, params["name"], planned, only_peers=clients is None)

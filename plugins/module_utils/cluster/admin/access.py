@@ -86,7 +86,16 @@ def serves_strangers(leader: Target, trust: ssl.SSLContext | None) -> bool:
 
 def shows_links_to_strangers(leader: Target, trust: ssl.SSLContext | None) -> bool:
     """Tell whether the standard projections have ever run. Their streams stay readable for all (measured)."""
-    return Admin(trust).get([leader], "/streams/%24streams", as_user=False)[0].status == 200
+    return _ask_for_links(leader, trust) == 200
+
+
+def may_show_links_to_strangers(leader: Target, trust: ssl.SSLContext | None) -> bool:
+    """Do as ``shows_links_to_strangers``, but count a timeout or a busy node as yes."""
+    return _ask_for_links(leader, trust) not in (401, 404)
+
+
+def _ask_for_links(leader: Target, trust: ssl.SSLContext | None) -> int | None:
+    return Admin(trust).get([leader], "/streams/%24streams", as_user=False)[0].status
 
 
 def report_open_projections(version: str, *, is_planned: bool) -> Problem:

@@ -169,12 +169,12 @@ def narrow(
     def is_among(name: str, listed: list[str]) -> bool:
         return not {EVERYONE, name, *(groups or {}).get(name, ())}.isdisjoint(listed)
 
-    for right in ("read", "write", "delete"):
-        allowed = acl.get(f"{streams}.{right}", [EVERYONE])
-        if EVERYONE not in allowed:
-            staying = {name for name in names if name == ADMINS or is_among(name, allowed)}
-            names = sorted(staying.union(name for name in allowed if is_among(name, names)))
-    return names
+    lists = [acl.get(f"{streams}.{right}", [EVERYONE]) for right in ("read", "write", "delete")]
+    limiting = [listed for listed in lists if EVERYONE not in listed]
+    if not limiting:
+        return names
+    candidates = {name for listed in (names, *limiting) for name in listed if is_among(name, names)}
+    return sorted(name for name in candidates if name == ADMINS or all(is_among(name, each) for each in limiting))
 
 
 def is_acl_written(leader: Leader) -> bool:

@@ -31,17 +31,21 @@ def close(
     if not listeners:  # only loopback addresses, or a dry run before the files exist
         return changing.Change(False, "", "")
     table = Table(service, sorted(listeners), sorted(set(map(normalise, peers))))
-    _require_members(table, ports, seeds)
+    require_listed(service, peers, [*ports, *seeds], reading.list_own_addresses(seeds))
     kept = _list_former_peers(table, stored)
     if in_use and not seeds:  # nothing shows that the list has all hosts
-        kept += stored.sources
+        kept += filter(is_ip, stored.sources)
     return changing.install(table._replace(sources=sorted({*table.sources, *kept})), check=check)
 
 
-def _require_members(table: Table, ports: t.Sequence[str], seeds: t.Sequence[str]) -> None:
+def require_listed(
+    service: str, peers: t.Sequence[str], endpoints: t.Sequence[str], addresses: t.Sequence[str] = ()
+) -> None:
     """Refuse a list that lacks a host of the cluster. On a follower, that would show only after it was elected."""
-    members = [Endpoint.parse(text, names=True).host for text in (*ports, *seeds)]
-    if unlisted := _select_unlisted(table, [*members, *reading.list_own_addresses(seeds)]):
+    if "any" in map(str.lower, peers):
+        return
+    table, members = Table(service, [], list(peers)), [Endpoint.parse(text, names=True).host for text in endpoints]
+    if unlisted := _select_unlisted(table, [*members, *addresses]):
         raise ServiceError(
             f"{OPTION} lacks {', '.join(unlisted)}, which the configuration shows to be in the cluster",
             where=table.service,
@@ -54,7 +58,7 @@ def _list_former_peers(table: Table, stored: Table) -> list[str]:
     """List the hosts that have left the list, and stay admitted while they are connected. Refuse any other."""
     connected = [address for remote in reading.list_connected(table).values() for address in remote]
     unlisted = _select_unlisted(table, connected)
-    if strangers := _select_unlisted(stored, unlisted):
+    if strangers := [address for address in unlisted if address not in stored.sources]:  # a network names no peer
         raise ServiceError(
             f"{', '.join(strangers)} is connected to the replication port, and the firewall would cut it off",
             where=table.service,

@@ -343,17 +343,15 @@ def test_no_playbook_opens_a_closed_cluster(
         requirements.check(prepare(playbook, node=IN_USE if deployed else None, deployed=deployed, **variables))
 
 
-@pytest.mark.parametrize(("has_links", "code"), [(True, OPEN), (False, "")])
-def test_projections_that_were_turned_off_still_count(
-    has_links: bool, code: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
+@pytest.mark.parametrize(("answer", "code"), [(200, OPEN), (503, OPEN), (401, ""), (404, "")])
+def test_projections_that_were_turned_off_still_count(answer: int, code: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(open_projections, "_serves_strangers", mock.Mock(return_value=False))
     monkeypatch.setattr(open_projections, "find_living_nodes", mock.MagicMock())
-    monkeypatch.setattr(access, "shows_links_to_strangers", mock.Mock(return_value=has_links))
+    monkeypatch.setattr(access, "_ask_for_links", mock.Mock(return_value=answer))
     with expect(code):
         requirements.check(prepare("full_stop_upgrade", node=IN_USE, deployed={"version": "5.0.11", "options": {}}))
     task = prepare("status", deployed=DEPLOYED)
-    assert len(open_projections.check(task, task.preflight_results)) == has_links
+    assert len(open_projections.check(task, task.preflight_results)) == (answer == 200)
     requirements.check(prepare("site", node=IN_USE, deployed=DEPLOYED))  # open or not, it can still be operated
 
 

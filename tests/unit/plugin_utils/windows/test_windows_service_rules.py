@@ -7,6 +7,7 @@ from unittest import mock
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import firewall
 
 
@@ -20,3 +21,11 @@ def test_the_rule_for_clients_stays_unless_the_task_lists_them(
     monkeypatch.setattr(firewall.windows_firewall, "plan_rules", lambda *_given: {})
     firewall.bring_for_service(mock.Mock(), {"state": "started", "name": "es"}, ["10.0.0.2"], clients)
     assert [call.args[1] for call in firewall._change.call_args_list] == changed
+
+
+def test_a_list_that_lacks_a_seed_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
+    server = mock.MagicMock()
+    server.files().effective.value = {"DiscoverViaDns": False, "GossipSeed": ["10.0.0.3:30777"]}.get
+    monkeypatch.setattr(firewall, "Server", lambda *_given: server)
+    with pytest.raises(ServiceError, match=r"lacks 10\.0\.0\.3"):
+        firewall.bring_for_service(mock.Mock(), {"state": "started", "name": "es"}, ["10.0.0.2"], None)

@@ -69,6 +69,15 @@ def test_a_former_peer_stays_while_it_is_connected_or_the_members_are_unknown(
     assert (table.admits("10.0.0.9"), table.admits("10.0.0.3")) == (True, is_kept)
 
 
+def test_a_network_that_has_left_the_list_keeps_nobody_admitted(host: Mock) -> None:
+    host.stored, host.listening = Table("es", [str(PORT)], ["10.0.0.0/8"]), [(7, PORT)]
+    own_service.close("es", [str(PORT)], PEERS, [], check=False)
+    assert host.install.call_args.args[0].sources == PEERS
+    host.connections = [(PORT, Endpoint("10.9.9.9", 50000))]
+    with pytest.raises(ServiceError, match=r"10\.9\.9\.9 is connected"):
+        own_service.close("es", [str(PORT)], PEERS, SEEDS, check=False)
+
+
 def test_a_former_port_stays_closed_until_its_node_has_restarted(host: Mock) -> None:
     host.stored, host.listening = Table("es", ["10.0.0.1:1112", "10.0.0.1:1122"], []), [(7, PORT)]
     own_service.close("es", ["10.0.0.1:1132"], PEERS, SEEDS, check=False)
