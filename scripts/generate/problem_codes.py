@@ -232,7 +232,7 @@ def _read_string(expression: ast.expr) -> str:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--check", action="store_true", help="write nothing, and fail if a file is out of date")
-    is_dry_run = parser.parse_args().check
+    is_check = parser.parse_args().check
     try:
         table = read_table(TABLE.read_text(encoding="utf-8"))
     except ValueError as error:
@@ -240,7 +240,7 @@ def main() -> int:
         return 1
     status = 0
     for path, text in {PAGE: render_page(table), ADVICE_MODULE: render_advice(table)}.items():
-        if not is_dry_run:
+        if not is_check:
             path.write_text(text, encoding="utf-8")
         elif not path.is_file() or path.read_text(encoding="utf-8") != text:
             print(

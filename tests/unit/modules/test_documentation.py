@@ -24,6 +24,7 @@ FOR_USERS = {
     "es_manager",
     "es_master",
     "es_plan",
+    "es_problems",
     "es_projection",
     "es_scavenge",
     "es_service",

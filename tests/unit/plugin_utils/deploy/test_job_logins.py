@@ -65,5 +65,5 @@ def test_the_hosts_are_needed_only_for_a_new_password_of_a_scheduled_scavenge(jo
         assert not job_logins.update_after_users(open_task(jobs, {**SCHEDULED, "eventstore_users": []}), [])
         with pytest.raises(TaskFailure, match="still has the old password"):  # a repeated run
             job_logins.update_after_users(open_task(jobs, SCHEDULED), [])
-        with pytest.raises(TaskFailure, match=r"(?s)still has the old password.*es1: no route.*cluster\.site"):
+        with pytest.raises(TaskFailure, match=r"(?s)still has the old password.*es1: no route.*can be reached"):
             job_logins.update_after_users(open_task(jobs, SCHEDULED), ["admin: password"])

@@ -278,7 +278,9 @@ def test_a_clone_refuses_a_password_that_is_no_string() -> None:
     ],
 )
 def test_a_failed_login_advises_a_command_that_only_finishes_the_restore(given: Result, command: str) -> None:
-    with mock.patch.object(access.after_start, "finish_restore", return_value=access.after_start.Outcome()) as finish:
+    with mock.patch.object(
+        access.after_start, "finish_restore", return_value=access.after_start.AccessOutcome()
+    ) as finish:
         access.finish_restore(Cluster(**given).make_task())
     assert command in str(finish.call_args.args[1])
 
