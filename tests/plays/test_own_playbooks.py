@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import json
 import typing as t
 from pathlib import Path
 
@@ -51,7 +52,7 @@ def role(name: str, **variables: object) -> object:
     return {"include_role": {"name": f"eventstore.cluster.{name}"}, "vars": variables}
 
 
-def own(*tasks: object, **keywords: object) -> object:
+def own(*tasks: object, **keywords: object) -> dict[str, object]:
     return {"hosts": "eventstore", "gather_facts": False, "tasks": list(tasks), **keywords}
 
 
@@ -77,7 +78,6 @@ def test_a_run_without_the_variables_of_the_deploying_play_undoes_nothing(site: 
     assert "StatsPeriodSec" not in read_options(site)
 
 
-@pytest.mark.slow  # the test above, and unit/plugin_utils/deploy/test_own_variables.py
 def test_the_other_playbooks_name_the_variables_that_they_lack(site: Site) -> None:
     deploy = own(role("deploy"), vars={**OPTIONS, "eventstore_environment": {"A": "b"}, "eventstore_backup_keep": 30})
     play(site, 0, deploy)
@@ -93,6 +93,8 @@ def test_the_other_playbooks_name_the_variables_that_they_lack(site: Site) -> No
 
     record = site.lab / "node1/config/database.yaml.variables"
     text = record.read_text()
+    site.done(SITE, "-e", json.dumps(deploy["vars"]))  # which lends the variables to one run
+    assert record.read_text() == text
     record.write_text("")
     assert "is corrupt" in site.refused(SITE)
     record.write_text(text)
