@@ -65,7 +65,7 @@ def test_inspect_and_check_say_what_a_restore_would_undo(cluster: Site, where: t
     said = cluster.done(RESTORE, *where, "-e", f"restore_until={time}", "--check")
     assert re.search(rf"Last event kept: \d+@test .* First event dropped: \d+@test \(test\), {time}", said)
     assert cluster.state() == before
-    assert [path.name for path in report.parent.iterdir()] == [report.name]
+    assert {path.name for path in report.parent.iterdir()} == {report.name, ".gitignore"}
 
 
 @pytest.mark.slow  # the cuts: unit/module_utils/recovery/restore/steps/test_cut_task.py; the playbook: the test above

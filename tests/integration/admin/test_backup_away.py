@@ -146,7 +146,8 @@ def test_after_a_cut_of_the_network_the_next_try_ends_the_work(machine: Machine)
         endpoint = f"export RCLONE_CONFIG_S3_ENDPOINT=http://{IP}:{listener.getsockname()[1]}"
         code, text = machine.send(f"{endpoint}; {COMMAND} --retries=1 --low-level-retries=1 --timeout=2s")
     assert code == 1
-    assert f"{name}: eventstore_backup_send exited with 1: " in text
+    # rclone exits with 5 if it takes the error for a temporary one, which depends on where the cut meets it.
+    assert any(f"{name}: eventstore_backup_send exited with {status}: " in text for status in (1, 5))
     assert f"http://{IP}:" in text, "the cause"
     assert "chunk" not in rclone("lsf", f"s3:backups/orders/{name}").stdout
     assert machine.send()[0] == 0

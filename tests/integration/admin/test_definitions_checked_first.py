@@ -306,4 +306,5 @@ def test_stream_policies_in_place_of_acls_are_named(there: Nodes, policy: str, i
 def test_an_unreadable_last_event_of_the_settings_counts_as_the_defaults(there: Nodes, data: object) -> None:
     append(there, "/streams/$settings", data)
     acl = DefaultAcl({"user_streams": {"write": ["ops"]}})
-    assert (bring(there, acl), bring(there, acl)) == (["default ACL of streams: user_streams.write"], [])
+    changed = "default ACL of streams: user_streams.write, user_streams.write_metadata"
+    assert (bring(there, acl), bring(there, acl)) == ([changed], [])
