@@ -45,19 +45,35 @@ def is_shared(item: pytest.Item) -> bool:
 
 
 @pytest.fixture(scope="session")
-def shared_sites(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[t.Callable[[str], Site]]:
-    """``shared_sites(kind)``: the cluster of that kind; made, but not deployed."""
+def made_sites() -> t.Iterator[dict[str, Site]]:
     made: dict[str, Site] = {}
+    yield made
+    _remove_all(made)
+
+
+def _remove_all(sites: dict[str, Site]) -> None:
+    while sites:
+        sites.popitem()[1].remove()
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _end_shared_sites(request: pytest.FixtureRequest, made_sites: dict[str, Site]) -> None:
+    """Idle nodes take a tenth of the processor. The files that share them come first, so no later one needs them."""
+    if not any(is_shared(item) for item in request.session.items if item.path == request.path):
+        _remove_all(made_sites)
+
+
+@pytest.fixture(scope="session")
+def shared_sites(tmp_path_factory: pytest.TempPathFactory, made_sites: dict[str, Site]) -> t.Callable[[str], Site]:
+    """``shared_sites(kind)``: the cluster of that kind; made, but not deployed."""
 
     def give(kind: str) -> Site:
-        if kind not in made:
-            net = f"127.0.{140 + len(KINDS) * WORKER + len(made)}"
-            made[kind] = Site(tmp_path_factory.mktemp(kind), net, **KINDS[kind])
-        return made[kind]
+        if kind not in made_sites:
+            net = f"127.0.{140 + len(KINDS) * WORKER + len(made_sites)}"
+            made_sites[kind] = Site(tmp_path_factory.mktemp(kind), net, **KINDS[kind])
+        return made_sites[kind]
 
-    yield give
-    for site in made.values():
-        site.remove()
+    return give
 
 
 @pytest.fixture
