@@ -1,3 +1,4 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
 ---
 minor_changes:
   - The filter ``es_problems``, which formats problems as text, is public.
