@@ -22,10 +22,16 @@ END_S, STOP_S = 55 * 60, 75 * 60
 # How long CI's checks take on a computer on which the jobs take as long as tests/durations.json says.
 CHECKS_S = 45 * 60
 FASTEST = 0.5  # the jobs also wait for nodes, which no processor shortens
+# With these, CI runs every playbook. They are jobs only because a slow computer has no time for them.
+FIRST = (
+    "tests/plays/test_default_node.py",
+    "tests/plays/test_default_cluster.py",
+    "tests/integration/hosts/test_replace.py",
+)
 
 
 def order_jobs(names: t.Iterable[str], seed: str, ages: t.Mapping[str, int]) -> list[str]:
-    """Put first the jobs that the last commit has changed. Then alternate earlier changes with all jobs in turn.
+    """Begin with FIRST and the jobs that the last commit has changed. Then alternate earlier changes with all jobs.
 
     ``ages`` has the jobs whose own files have changed since their last pass, and how many commits ago. CI records no
     pass, so they would take all the time of every later run if they always came first.
@@ -34,7 +40,8 @@ def order_jobs(names: t.Iterable[str], seed: str, ages: t.Mapping[str, int]) -> 
     changed = sorted((name for name in shuffled if name in ages), key=lambda name: ages[name])
     latest = [name for name in changed if ages[name] == 0]
     alternating = [name for pair in zip(changed[len(latest) :], shuffled) for name in pair]
-    return list(dict.fromkeys([*latest, *alternating, *shuffled]))
+    first = [name for name in FIRST if name in shuffled]
+    return list(dict.fromkeys([*first, *latest, *alternating, *shuffled]))
 
 
 def find_ages(names: t.Iterable[str], state: code_state.CodeState, record: Record) -> dict[str, int]:

@@ -16,6 +16,7 @@ from tests.doubles import corruption
 from tests.plays.default_cluster import ATOMPUB, Cluster, Project
 from tests.support.lab_site import wait_for
 
+pytestmark = pytest.mark.slow  # CI runs it before all other slow tests
 CONFIRMED = ("-e", "stop_cluster=orders")
 
 

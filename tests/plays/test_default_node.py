@@ -18,6 +18,7 @@ import yaml
 from tests.doubles.corruption import read_position
 from tests.plays.default_cluster import ATOMPUB, SHOP_PASSWORD, Cluster, Project
 
+pytestmark = pytest.mark.slow  # CI runs it before all other slow tests
 HOST, CONFIRMED = "orders1", ("-e", "stop_cluster=orders")
 
 

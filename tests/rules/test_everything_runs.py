@@ -2,7 +2,7 @@
 """CI runs every playbook and every role, and makes a dry run of each that can change something.
 
 There is no list of tests. The evidence is the call of ``tests/plays/rehearsal.py`` that runs the playbook, at a place
-that a passing test of CI cannot avoid.
+that a passing test of CI cannot avoid. Of the slow tests, only those count that CI runs first.
 """
 
 from __future__ import annotations
@@ -15,15 +15,18 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import PLAYBOOKS
+from scripts.release.after_ci import FIRST
 
 ROOT = Path(__file__).resolve().parents[2]
 _LEFT_OUT = re.compile(r"\b(slow|skip|skipif|xfail)\b|\.pytestmark\b")
 
 
-def list_calls(source: str) -> t.Iterator[tuple[str, str]]:
+def list_calls(source: str, *, is_first: bool = False) -> t.Iterator[tuple[str, str]]:
     """Yield each method and name, such as ``("rehearse", "scale")``, that the tests of a file always run in CI."""
     module = ast.parse(source)
     marks = [ast.unparse(each) for each in module.body if ast.unparse(each).startswith("pytestmark")]
+    if is_first:
+        marks = [mark.replace("pytest.mark.slow", "") for mark in marks]
     for test in module.body:
         if not (isinstance(test, ast.FunctionDef) and test.name.startswith("test_")):
             continue
@@ -53,12 +56,12 @@ def _list_names(statement: ast.stmt) -> t.Iterator[tuple[str, str]]:
 def calls() -> set[tuple[str, str]]:
     # pytest collects tests/plays/rolling only if it is named.
     files = [*ROOT.glob("tests/plays/test_*.py"), *ROOT.glob("tests/integration/**/test_*.py")]
-    sources = [path.read_text(encoding="utf-8") for path in files]
+    sources = {path.relative_to(ROOT).as_posix(): path.read_text(encoding="utf-8") for path in files}
     return {
         call
-        for source in sources
+        for name, source in sources.items()
         if re.search(r"\.(rehearse|observe|apply_roles)", source)
-        for call in list_calls(source)
+        for call in list_calls(source, is_first=name in FIRST)
     }
 
 

@@ -13,7 +13,7 @@ import pytest
 from tests.integration.hosts.rehearsed import NEEDS_HOSTS, Hosts
 from tests.integration.hosts.test_hosts import MACHINE, ROOT, Box, until
 
-pytestmark = NEEDS_HOSTS
+pytestmark = [NEEDS_HOSTS, pytest.mark.slow]  # CI runs it before all other slow tests
 VERSION, CONFIG, UNIT = "26.1.0", "/etc/eventstore", "es-cluster1-database"
 LOST = "192.168.1.13"
 VARIABLES = {

@@ -29,6 +29,11 @@ def test_the_last_commit_comes_first_and_earlier_ones_share_the_time() -> None:
     assert sorted(ordered) == sorted(NAMES)
 
 
+def test_the_jobs_that_run_every_playbook_precede_all_others() -> None:
+    ordered = after_ci.order_jobs([*NAMES, *after_ci.FIRST], "a", {NAMES[0]: 0})
+    assert ordered[: len(after_ci.FIRST) + 1] == [*after_ci.FIRST, NAMES[0]]
+
+
 @pytest.mark.parametrize(("minute", "taken"), [(45, "10"), (50, "4"), (30, "30"), (53, None)])
 def test_a_job_starts_only_if_its_scaled_time_ends_by_minute_55(minute: int, taken: str | None) -> None:
     queue = after_ci.Queue([Job(str(minutes), (), minutes * 60) for minutes in (40, 30, 10, 5, 4, 2)], minute * 60)
