@@ -16,7 +16,7 @@ def main() -> None:
 
     def serve() -> dict[str, t.Any]:
         try:
-            return calls.serve(module.params["call"])
+            return calls.serve(module.params["call"], is_dry_run=module.check_mode)
         except Exception:
             module.hide(_find_secrets(transport.decode(module.params["call"])))  # a masked answer could not be read
             raise
