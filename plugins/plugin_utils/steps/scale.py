@@ -15,6 +15,7 @@ from ...module_utils.common.errors import Playbook, Remedy
 from ...module_utils.config.state_types import get_host_state
 from ...module_utils.database.identity import index_seen_nodes
 from ...module_utils.deploy.plan import scaling
+from ...module_utils.deploy.plan.clients import describe_new_connection
 from ...module_utils.deploy.plan.next_step import Members, NextStep
 from ...module_utils.host.coordination import Note, Notes
 from ...module_utils.recovery.failover.logs import LogFacts
@@ -275,4 +276,5 @@ def finish(task: Task) -> StepResult | None:
         show(f"{plan['cluster_name']}: would be {done} after the steps above (check mode)")
         return None
     upgrade = Remedy("To finish the upgrade", Playbook("rolling_upgrade", {"upgrade_accept": plan["version"]}))
-    return _await(task, step.after, summary.Ending(done=done, lines=[str(upgrade)] if step.outdated else []))
+    lines = [*describe_new_connection(plan), *([str(upgrade)] if step.outdated else [])]
+    return _await(task, step.after, summary.Ending(done=done, lines=lines))

@@ -16,7 +16,14 @@ from ...common.endpoint import Endpoint
 from ...common.errors import Again, Playbook, Problem, Remedy, join_list
 from ...common.untrusted_input import make_printable
 from ...config.settings import build_settings
-from ...deploy.plan.clients import CONNECT, Access, format_connection, format_tcp_connection, read_access
+from ...deploy.plan.clients import (
+    CONNECT,
+    Access,
+    format_connection,
+    format_tcp_connection,
+    read_access,
+    warn_of_addresses,
+)
 from ...deploy.upgrade.obstacles import catalog, clients
 from ...deploy.upgrade.obstacles.assessment import ACCEPT
 from ...deploy.upgrade.obstacles.clients import Client
@@ -188,6 +195,7 @@ class Applications(t.NamedTuple):
             steps.append(f"Point {name} at {', '.join(dict.fromkeys(node.http.host for node in nodes))}")
         steps.append("Restart every application. Most libraries give up during the outage, or keep the old address")
         steps += self._list_security_changes(nodes[0])
+        steps += warn_of_addresses(nodes)
         if nodes[0].has_grpc and not self.new.name_lacking(format_tcp_connection):
             steps += self._list_tcp_changes()
         return [

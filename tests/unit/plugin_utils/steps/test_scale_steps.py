@@ -181,3 +181,13 @@ def test_a_conversion_overrides_the_quorum_only_for_its_stops(action: str, calls
     assert {(given["cluster"]["hold"], len(given["cluster"]["endpoints"])) for _host, given in services} == {
         ("scale", 2)
     }
+
+
+def test_the_end_has_the_new_connection_string(monkeypatch: pytest.MonkeyPatch) -> None:
+    finish = mock.Mock()
+    monkeypatch.setattr(scale.summary, "finish", finish)
+    notes.keep(scale.STEP, replace(RESTART, action=""))
+    scale.finish(on())
+    string, *_notes, advice = finish.call_args.args[1].lines
+    assert string.startswith("Clients connect with: ")
+    assert advice.startswith("Give applications this string")

@@ -112,12 +112,17 @@ def test_the_licensed_plugin_counts_once_it_is_deployed(tmp_path: Path):
 @pytest.mark.parametrize(
     ("version", "options", "said", "unsaid"),
     [
-        ("26.0.4", {}, ["esdb://10.0.0.1:2113?tls=true", "AllowAnonymous"], ["(HTTP)", "TCP", "Node.js", "password"]),
+        (
+            "26.0.4",
+            {},
+            ["esdb://10.0.0.1:2113?tls=true&keepAliveInterval=", "AllowAnonymous", "Node.js 26"],
+            ["(HTTP)", "TCP", "password"],
+        ),
         ("26.0.4", HTTP | INSECURE, ["http://es.test:2113 ", "users and ACLs end"], ["CA", "AllowAnonymous"]),
         (
             "23.10.8",
             HTTP | PLAIN,
-            ["tcp://es.test:1113;UseSslConnection=false ", "https://es.test:2113 ", "Node.js"],
+            ["tcp://es.test:1113;UseSslConnection=false ", "https://es.test:2113 ", "node-eventstore-client"],
             ["insecure"],
         ),
         ("23.10.8", TCP | {"AllowAnonymousStreamAccess": True}, ["UseSslConnection=true"], ["AllowAnonymous"]),
@@ -125,7 +130,7 @@ def test_the_licensed_plugin_counts_once_it_is_deployed(tmp_path: Path):
             "21.10.11",
             PLAIN | {"ExtTcpPort": 9},
             ["es.test:9;UseSslConnection=false ", "CompatibilityMode"],
-            ["Node.js", "AllowAnonymous"],
+            ["node-eventstore-client", "AllowAnonymous"],
         ),
         (
             "5.0.11",
