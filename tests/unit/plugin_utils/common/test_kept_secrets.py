@@ -54,15 +54,15 @@ def test_a_damaged_file_is_refused_without_its_text(text: str, tmp_path: Path) -
     assert "hunter2" not in str(error.value)
     (tmp_path / "file").write_text(text)
     with pytest.raises(HostError, match="is corrupt on es1"):
-        kept_secrets.choose_text({"es1": ask(tmp_path / "file"), "es2": Answer(ABSENT)})
-    assert kept_secrets.choose_text({"es1": ask(tmp_path / "file"), "es2": OURS}) == OURS.text
+        kept_secrets.choose_text({"es1": ask(tmp_path / "file"), "es2": Answer(ABSENT)}, "orders")
+    assert kept_secrets.choose_text({"es1": ask(tmp_path / "file"), "es2": OURS}, "orders") == OURS.text
 
 
 def test_the_most_common_file_counts_and_a_tie_is_refused() -> None:
-    assert kept_secrets.choose_text({"es1": OTHER, "es2": OURS, "es3": OURS}) == OURS.text
-    assert kept_secrets.choose_text({"es1": Answer(ABSENT), "es2": Answer(ABSENT), "es3": OURS}) == OURS.text
+    assert kept_secrets.choose_text({"es1": OTHER, "es2": OURS, "es3": OURS}, "orders") == OURS.text
+    assert kept_secrets.choose_text({"es1": Answer(ABSENT), "es2": Answer(ABSENT), "es3": OURS}, "orders") == OURS.text
     with pytest.raises(HostError, match="es1, es3 have different files"):
-        kept_secrets.choose_text({"es1": OTHER, "es2": Answer(ABSENT), "es3": OURS})
+        kept_secrets.choose_text({"es1": OTHER, "es2": Answer(ABSENT), "es3": OURS}, "orders")
 
 
 def test_a_run_without_root_is_told_so(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import typing as t
 
 import pytest
@@ -23,7 +24,7 @@ def known(monkeypatch: pytest.MonkeyPatch) -> kept_secrets.SecretsSurvey:
     """Replace the hosts' files and the memory of the run."""
     made = kept_secrets.SecretsSurvey("cluster1", [])
     monkeypatch.setattr(kept_secrets, "survey", lambda _action: made)
-    monkeypatch.setattr(kept_secrets, "remember", lambda _action, secrets: setattr(made, "text", secrets.format()))
+    monkeypatch.setattr(kept_secrets, "_open_memory", lambda *_given: contextlib.nullcontext(made))
     monkeypatch.setattr(kept_authority, "find_own_folder", lambda *_given: None)
     return made
 

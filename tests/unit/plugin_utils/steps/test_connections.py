@@ -28,7 +28,7 @@ from tests.unit.plugin_utils.steps import test_deploy_steps
 from tests.unit.plugin_utils.steps.test_deploy_steps import Host, make_plan
 
 doubles = test_deploy_steps.doubles
-KEPT = Secrets("admin", "generated")
+KEPT = Secrets("admin", "generated", serial=1)
 RECORD = File("/etc/eventstore/database.yaml.variables", "the record", 0o600)
 # Each way in which a playbook or a role gives a host its configuration.
 WRITERS = [
@@ -72,16 +72,17 @@ class Run:
     def _answer(self, _action: object, hosts: list[str]) -> dict[str, Answer]:
         return {host: Answer(FOUND, self.files[host]) if host in self.files else Answer(ABSENT) for host in hosts}
 
-    def _write(self, action: t.Any, _update: object, files: list[File], **_how: object) -> bool:
-        assert [(file.mode, file.is_secret) for file in files] == [(0o600, True)]
-        self.files[action.host] = str(files[0].text)
+    def _write(self, action: t.Any, _write: object, _path: str, text: str, *_outdated: object, **_how: object) -> bool:
+        self.files[action.host] = text
         return True
 
 
 def make_action(*hosts: str, cluster: str = "orders") -> t.Any:
     """Return an action on the first of the hosts of a cluster."""
     plan = {"hosts": {host: {"platform": "linux", "config_dir": "/etc"} for host in hosts}}
-    return SimpleNamespace(host=hosts[0], hosts=list(hosts), cluster=cluster, plan=plan, is_dry_run=False)
+    variables = {"ansible_play_hosts": hosts, "hostvars": {host: {} for host in hosts}}
+    known = {"cluster": cluster, "plan": plan, "variables": variables}
+    return SimpleNamespace(host=hosts[0], hosts=list(hosts), is_dry_run=False, **known)
 
 
 def test_a_host_that_an_earlier_play_has_emptied_gets_the_secrets_again(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -94,7 +95,7 @@ def test_a_host_that_an_earlier_play_has_emptied_gets_the_secrets_again(monkeypa
 
 def test_secrets_that_a_run_has_completed_replace_those_on_the_hosts(monkeypatch: pytest.MonkeyPatch) -> None:
     run, action = Run(monkeypatch, a=KEPT.format()), make_action("a")
-    completed = Secrets("admin", kept_secrets.read(action).password, ca_key="new")
+    completed = Secrets("admin", kept_secrets.read(action).password, ca_key="new", serial=2)
     kept_secrets.remember(action, completed)
     assert (kept_secrets.store(action), run.files["a"]) == (True, completed.format())
 
@@ -112,7 +113,7 @@ def test_another_cluster_of_the_run_does_not_get_the_secrets(
 def test_the_next_run_knows_the_user_that_a_restore_has_made(monkeypatch: pytest.MonkeyPatch) -> None:
     run = Run(monkeypatch, a=KEPT.format())
     after_start.adopt_own_user(make_action("a", "b"))
-    assert run.files == dict.fromkeys("ab", Secrets("ansible", "generated").format())
+    assert run.files == dict.fromkeys("ab", Secrets("ansible", "generated", serial=2).format())
 
 
 @pytest.mark.parametrize("is_dry_run", [False, True])
