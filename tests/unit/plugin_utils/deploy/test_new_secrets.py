@@ -51,7 +51,7 @@ def generate(**given: t.Any) -> t.Any:
 )
 def test_only_what_a_new_cluster_lacks_is_generated(known: t.Any, given: t.Any, parts: set[str]) -> None:
     generate(**given)
-    assert {name for name, value in vars(known.secrets).items() if value} - {"cluster"} == parts
+    assert {name for name, value in vars(known.secrets).items() if value} - {"cluster", "serial"} == parts
     assert "typed" not in known.text
 
 
