@@ -2,9 +2,9 @@
 ---
 breaking_changes:
   - site and the roles - if no node has data but the cluster has backups, they install everything, start no node, and print the ``restore`` command. Backups
-    count in the repository, on the hosts, on the controller, and in the output of ``eventstore_backup_list``. If one of these cannot be read, they refuse. To
-    start such a cluster empty, as after ``remove`` with its data, add ``-e new_cluster=NAME`` to ``site``. Remove that option from a script that rebuilds on
-    two hosts, and do not wait for the nodes between ``site`` and ``restore``.
+    count in the repository, on the hosts, on the controller, and in the output of ``eventstore_backup_list``. They refuse if one of these cannot be read, or
+    if ``eventstore_backup_receive`` is set without a list command. To start such a cluster empty, as after ``remove`` with its data, add
+    ``-e new_cluster=NAME`` to ``site``. Remove that option from a script that rebuilds on two hosts, and do not wait for the nodes between ``site`` and ``restore``.
   - start - it no longer starts a cluster that has never run, because that would keep the default password and have no ACL. Run ``site`` instead.
   - definitions, restore, site and es_default_acl - an ACL that limits ``read``, ``write`` or ``delete`` takes ``write_metadata`` from everyone who is not in
     those lists, because it lets a user truncate any stream. If applications write metadata, list them under ``write_metadata``. Then run ``definitions``.

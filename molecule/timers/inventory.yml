@@ -10,6 +10,7 @@ eventstore:
     eventstore_backup_schedule: "*:*:00" # each minute
     eventstore_backup_send: test -e /srv/network && cp -r "$BACKUP" /srv/away
     eventstore_backup_receive: cp -r "/srv/away/$NAME/." "$BACKUP"
+    eventstore_backup_list: "[ ! -d /srv/away ] || ls /srv/away"
   hosts:
     node1: {eventstore_int_ip: 192.168.1.11}
     node2: {eventstore_int_ip: 192.168.1.12}

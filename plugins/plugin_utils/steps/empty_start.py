@@ -13,7 +13,7 @@ from dataclasses import replace
 
 from ansible.errors import AnsibleError
 
-from ...module_utils.common.errors import Again, EventStoreError, Playbook, Problem, Remedy
+from ...module_utils.common.errors import Again, ConfigError, EventStoreError, Playbook, Problem, Remedy
 from ...module_utils.config.state_types import get_host_state
 from ...module_utils.database import identity
 from ...module_utils.deploy.fence.record import list_own_nodes
@@ -37,7 +37,7 @@ if t.TYPE_CHECKING:
     from ..common.step import Task
 
 EXIST, UNKNOWN, UNFINISHED = "backups-exist", "backups-unknown", "creation-unfinished"
-_LIST = "eventstore_backup_list"
+_LIST, _RECEIVE = "eventstore_backup_list", "eventstore_backup_receive"
 _REPOSITORY = "the backup repository"
 _FOUND_EARLIER = "an earlier run has found backups"
 
@@ -103,7 +103,7 @@ def _search(task: Task) -> Backups:
         _REPOSITORY: lambda: _search_repository(task),
         "the controller": lambda: presence.has_backups(host_backups.locate_fetched(task), cluster),
         **{f"the host {host}": functools.partial(_search_host, task, host) for host in hosts},
-        f"the storage that {_LIST} lists": lambda: _search_other_storage(task, hosts),
+        "the other storage": lambda: _search_other_storage(task, hosts),
     }
     failures, is_unread = [], False
     for place, search in places.items():
@@ -139,9 +139,12 @@ def _search_host(task: Task, host: str) -> bool:
 
 
 def _search_other_storage(task: Task, hosts: t.Sequence[str]) -> bool:
-    for host in hosts:
-        if task.plan["hosts"][host]["platform"] == "linux" and (command := _read(task, host, _LIST)):
+    on_linux = [host for host in hosts if task.plan["hosts"][host]["platform"] == "linux"]
+    for host in on_linux:
+        if command := _read(task, host, _LIST):
             return bool(task.call_on(host, catalog.list_away, str(command)))
+    if any(_read(task, host, _RECEIVE) for host in on_linux):  # a restore would find a backup by its name
+        raise ConfigError(f"{_RECEIVE} is set, but {_LIST} is not")
     return False
 
 

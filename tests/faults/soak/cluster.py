@@ -93,7 +93,7 @@ class Cluster:
         self.use_version(VERSIONS[self.setup][0])
         self.first_variables = dict(self.variables)
         install(self.hosts.values())
-        self.prepare("site")
+        self.prepare("site", "-e", f"new_cluster={NAME}")  # no command lists the backups in the store
         usual_s, self.clients.pause_s = self.clients.pause_s, 0.01
         self.clients.start()
         self.await_events(80)  # more than a chunk

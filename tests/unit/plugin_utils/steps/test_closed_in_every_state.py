@@ -124,6 +124,13 @@ def test_other_storage_counts(command: str, count: int) -> None:
     assert len(list_holds(prepare("site", eventstore_backup_list=command))) == count
 
 
+def test_other_storage_that_no_command_lists_is_unknown() -> None:
+    with expect(empty_start.UNKNOWN):
+        requirements.check(prepare("site", eventstore_backup_receive="fetch"))
+    assert list_holds(prepare("site", eventstore_backup_receive="fetch", new_cluster="orders")) == []
+    assert list_holds(prepare("site", eventstore_backup_receive="fetch", eventstore_backup_list="true")) == []
+
+
 @backup_repository.needs_rclone
 def test_a_repository_counts_and_a_wrong_passphrase_leaves_it_unknown(tmp_path: Path) -> None:
     settings = backup_repository.make_settings(tmp_path)
