@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import Operation
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import clone_guard
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 
 STORED = Path(__file__).parent / "stored"
@@ -29,3 +30,12 @@ def test_an_earlier_hold_keeps_its_traits_and_whoever_has_set_it_can_continue() 
     assert not hold.may_be_released
     assert hold.belongs_to(Operation("scale", is_playbook=True))
     assert hold.belongs_to(Operation("scale"))
+
+
+def test_the_hold_of_a_restore_on_a_clone_names_the_original(tmp_path: Path) -> None:
+    stored, config = f"{STORED}/4.0.0/holds/clone.yaml", str(tmp_path / "database.yaml")
+    hold = holds.read_hold(stored)
+    assert hold.arguments[clone_guard.VARIABLE] == "orders"
+    holds.acquire(config, "restore", hold.owner, arguments=hold.arguments, version="26.1.0", is_playbook=True)
+    written = holds.locate_hold(config).read_text().replace(holds.read_hold(config).since, hold.since)
+    assert written == holds.locate_hold(stored).read_text()
