@@ -152,7 +152,7 @@ class Guard:
         text = f"the event numbers cannot be checked {place}"
         was_used = self._params.get("filter_was_used") or self._files.has_stream_filter()
         if (doubt or was_used) and self._accepted < (end := self._files.read_log_end()):
-            reason = doubt or "a node of the cluster has had the stream existence filter"
+            reason = doubt or "a node has had the stream existence filter, or its host could not be asked"
             margin = end + CHUNK_BYTES  # the log grows until the next run
             raise ServiceError(
                 f"not scavenged, because that can erase misnumbered events: {text}, and {reason}",

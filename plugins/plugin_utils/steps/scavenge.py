@@ -7,17 +7,14 @@ import typing as t
 
 from ...module_utils.cluster.gossip.types import get_gossip
 from ...module_utils.common.errors import Again, Remedy, ServiceError
-from ...module_utils.config import filter_state
-from ...module_utils.database.integrity import checked_numbers
 from ...module_utils.database.integrity.last_verification import CORRUPT
-from ...module_utils.deploy.plan.index import locate_index
 from ...module_utils.host.coordination import Note, Notes
 from ..common import modules
 from ..common.action import TaskFailure
 from ..common.inventory_variables import Reader
 from ..common.playbook_options import read_given
 from ..common.remote import notes
-from ..deploy import job_timers
+from ..deploy import filter_note, job_timers
 from ..recovery import host_backups
 
 if t.TYPE_CHECKING:
@@ -31,7 +28,6 @@ class _Turn(t.NamedTuple):
 
 
 _TURNS = Notes[_Turn]("scavenge of", lasts_for_playbook=True)
-_HAD_FILTER = Notes[bool]("stream filter of", lasts_for_playbook=True)
 # The first node that is scavenged writes a scavenge point, and the others follow it.
 _HAS_POINT = Note[bool]("scavenge point", lasts_for_playbook=True)
 # By another run, whose operator does not want the next node to begin.
@@ -48,22 +44,6 @@ def decide(task: Task) -> StepResult:
     if is_scheduled and not stops and job_timers.only_reads(task, task.host, reader):
         is_scheduled = any(map(reader.read_if_defined, ("eventstore_backup_dir", "eventstore_backup_send")))
     return {"stops": stops, "backs_up": is_scheduled and given.read("scavenge_backup") and not stops}
-
-
-def look_for_filter(task: Task) -> StepResult | None:
-    """Note whether this host has had the stream existence filter. A node that joined later has no sign of it."""
-    nodes = task.host_plan["nodes"]
-    if not (nodes and filter_state.exists(task.plan["version"])):
-        return _SKIPPED
-    if task.is_on_windows:
-        from ..windows import scavenge  # a play without Windows hosts does not load it
-
-        with task.open_windows() as host:
-            has_filter = any(scavenge.has_stream_filter(host, node) for node in nodes)
-    else:
-        has_filter = task.call(checked_numbers.has_filter, [locate_index(node) for node in nodes])
-    notes.keep(_HAD_FILTER.of(task.host), has_filter)
-    return None
 
 
 def stop(task: Task, *, node: str) -> StepResult:
@@ -151,7 +131,7 @@ def _build_arguments(task: Task, name: str) -> modules.ScavengeOptions:
         "verify": next(choice for choice in choices if choice not in (None, "")),
         "verify_rate": read("eventstore_verify_rate") or 0,
         "accept_misnumbered": None if accepted is None else int(accepted),
-        "filter_was_used": any(notes.recall(_HAD_FILTER.of(host)) for host in task.plan["hosts"]),
+        "filter_was_used": not given.read("scavenge_stop") and filter_note.was_used(task),
         "every": given.read("scavenge_every") or None,
         "cluster": {**task.plan["cluster"], "break_lease": given.read("break_lease")},
     }

@@ -196,6 +196,15 @@ def test_the_filter_of_another_node_counts_for_a_log_that_cannot_be_read(cluster
         cluster.scavenge(filter_was_used=True)
 
 
+def test_the_stored_settings_of_a_timer_reach_the_check(cluster: Cluster) -> None:
+    stored = json.loads((STORED.parent / "scavenge/jobs.json").read_text())
+    given = {name: stored[name] for name in ("accept_misnumbered", "filter_was_used")}
+    cluster.files.can_read_log = False
+    assert cluster.log.position > given["accept_misnumbered"]
+    with pytest.raises(ServiceError, match="cannot be checked"):
+        cluster.scavenge(**given)
+
+
 def test_a_check_that_fails_refuses(cluster: Cluster) -> None:
     failed = event_numbers.Numbering(failure="no space")
     with mock.patch.object(event_numbers, "check", return_value=failed), pytest.raises(ServiceError, match="no space"):

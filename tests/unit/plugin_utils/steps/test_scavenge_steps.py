@@ -4,11 +4,12 @@
 from __future__ import annotations
 
 import typing as t
-from pathlib import Path
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import host_calls
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import scavenge
 from tests.doubles.backup_steps import HOSTS, Play, make_gossip, play
@@ -44,19 +45,22 @@ def test_a_schedule_on_any_host_means_a_backup_first(play: Play, schedule, given
     assert scavenge.decide(play.make_task(**given)) == {"stops": stops, "backs_up": backs_up}
 
 
-@pytest.mark.parametrize("has_filter", [False, True])
-def test_the_filter_of_one_host_counts_for_all(play: Play, tmp_path: Path, has_filter: bool) -> None:
-    tasks = [play.make_task(host) for host in HOSTS]
-    if has_filter:
-        (tmp_path / "es3" / "stream-existence").mkdir(parents=True)
-        (tmp_path / "es3" / "stream-existence" / "streamExistenceFilter.dat").touch()
-    for task in tasks:
-        task.plan["version"] = "26.0.4"
-        task.host_plan["nodes"][0]["options"]["Index"] = str(tmp_path / task.host)
-        vars(task)["call"] = lambda function, *arguments: function(*arguments)
-        scavenge.look_for_filter(task)
-    run_all(play, DONE, DONE, DONE)
-    assert list_given(play, "filter_was_used") == [has_filter] * 3
+@pytest.mark.parametrize(("state", "was_used"), [("clean", False), ("has-filter", True), ("unreachable", True)])
+def test_the_filter_of_a_host_outside_the_limit_counts(play: Play, monkeypatch, state: str, was_used: bool) -> None:
+    def call_on(_task: object, host: str, _function: object, indexes: list[str]) -> bool:
+        assert indexes == [f"/{host}/index"]
+        if host == "es3" and state == "unreachable":
+            raise ModuleFailed({"failed": True, "msg": "no route to host"})
+        return host == "es3" and state == "has-filter"
+
+    monkeypatch.setattr(host_calls, "call_on", call_on)
+    play.hosts = ["es2"]
+    play.set(**make_gossip("es1"))
+    play.module.side_effect = [dict(DONE)]
+    task = play.make_task("es2")
+    task.plan["version"] = "26.0.4"
+    scavenge.run_unless_leading(task, node="db")
+    assert list_given(play, "filter_was_used") == [was_used]
 
 
 def test_the_leader_comes_last_and_the_later_nodes_follow_the_first_point(play: Play) -> None:
