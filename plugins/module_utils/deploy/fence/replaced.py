@@ -95,6 +95,11 @@ def check_return(plan: Plan, looks: HostStates, gossip: GossipFacts) -> Problem 
     )
 
 
+def list_banned(looks: HostStates) -> list[str]:
+    """List the addresses that the cluster has banned."""
+    return sorted(_collect_denied(looks))
+
+
 def _collect_denied(looks: HostStates) -> set[str]:
     return {address for look in looks.values() for address in look.get("deployed", {}).get("shut_out", ())}
 
