@@ -829,6 +829,14 @@ codes:
     meaning: >-
       The option `GossipSeed` lists an address and port at which no server of the inventory listens for gossip.
 
+  former-host-runs:
+    severity: [unhealthy]
+    meaning: >-
+      A host that was replaced, or has `eventstore_leaving`, runs a node that is no longer a member of the cluster.
+      Clients that have it in their connection string are told that there is no leader, or are sent to another one.
+    remedy: >-
+      Switch that host off, or stop and disable its service. Give the clients the connection string in the message.
+
   gossip-hidden:
     severity: [inventory]
     meaning: >-
@@ -1098,7 +1106,8 @@ codes:
   machine-unreachable:
     severity: [unhealthy, refusal]
     meaning: >-
-      A playbook needs a host that does not answer. In playbook `status`, neither a host nor its node answers.
+      A playbook needs a host that does not answer. In playbook `status`, neither a host nor its node answers. A
+      host that stops answering during its turn ends the run with this code, and the same command continues it.
     remedy: >-
       Switch the host on, or run the command that the message shows. It leaves the host out with `--limit`, or declares
       it permanently lost with `-e lost=<host>`.
@@ -1720,7 +1729,8 @@ codes:
     remedy: >-
       Point all clients to the valid site, and leave the fence as it is. With an inventory in which the valid site
       votes, run playbook `promote` with `stop_cluster`. It sets the old site's data aside and turns its nodes into
-      replicas.
+      replicas. If its hosts have `eventstore_leaving`, or are no longer in the inventory, switch them off instead, or
+      first list them again without that variable.
 
   old-soft-deletes:
     severity: [upgrade-notice]
