@@ -46,6 +46,11 @@ def is_for_operator_only(task: t.Any) -> bool:
     return all(map(is_ours, (task.get_play(), task, *ansible_internals.list_rescuers(task)))) and not _is_forwarded()
 
 
+def is_final(task: t.Any) -> bool:
+    """Tell whether a failure of this task is certain to fail its host: nothing ignores, repeats or rescues it."""
+    return not (task.ignore_errors or task.failed_when or task.until or ansible_internals.list_rescuers(task))
+
+
 def is_ours(part: t.Any) -> bool:
     """Tell whether a play or task is written in this collection, and not in a user's playbook or hook."""
     if isinstance(getattr(part, "block", None), list):

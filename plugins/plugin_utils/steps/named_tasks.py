@@ -13,6 +13,7 @@ from ...module_utils.host.coordination import ModuleFailed
 from ..common import ansible_internals
 from ..common.action import HostAction, Result
 from ..common.modules import require_success
+from ..deploy import restarts
 from ..deploy.work import Work
 from . import own_play
 
@@ -33,7 +34,9 @@ class DeployingAction(HostAction):
                 result = require_success(super().act())
         except ModuleFailed as failure:
             return failure.result
-        work = Work(self)
-        work.add(self.changes, result, self._task.action.rpartition(".")[2])
+        work, module = Work(self), self._task.action.rpartition(".")[2]
+        work.add(self.changes, result, module)
+        if self.is_dry_run and work.has_changes:
+            restarts.note_unwritten(self, module, result)
         diff = work.summarize().get("diff")
         return {**result, "diff": diff} if diff else result

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Prints what a playbook has done, or why it fails, in the terminal and as an HTML report.
+"""Prints what a playbook has done, or why it fails, in the terminal and as a report in HTML or JSON.
 
 Any step can end its playbook with ``tell``, ``outcome`` or ``publish``. ``summary.py`` first waits for the cluster.
 """
@@ -13,12 +13,14 @@ from datetime import datetime, timezone
 from ansible import constants
 
 from ...module_utils.cluster.gossip.types import GossipFacts
-from ...module_utils.common.errors import format_problem_lines
+from ...module_utils.common.errors import ProblemFacts, format_problem_lines
+from ...module_utils.common.playbooks.table import REPORT, get_rules
 from ...module_utils.config.state_types import get_host_state
 from ...module_utils.deploy.reports import overview
-from ...module_utils.deploy.reports.summary import format_machine_notes, format_play_outcome
-from ...module_utils.deploy.upgrade.turns import format_restart_table, list_watched_restarts
-from ..common import kept_authority
+from ...module_utils.deploy.reports.result import Result, Run, derive_due
+from ...module_utils.deploy.reports.summary import format_machine_notes, format_play_outcome, list_due
+from ...module_utils.deploy.upgrade.turns import REGISTERED, format_restart_table, list_watched_restarts
+from ..common import current_playbook, kept_authority, result_file
 from ..common.action import TaskFailure
 from ..common.playbook_options import read_given
 from ..common.terminal import show
@@ -74,23 +76,89 @@ def publish(task: Action, report: Report, shown: t.Sequence[overview.Line] | Non
     """
     for line in [*format_table(task, report), *map(overview.Line, report.lines)] if shown is None else shown:
         show(line.text, color=getattr(constants, _COLOURS[line.tone]) if line.tone in _COLOURS else None)
-    if path := read_given(task.variables, task._templar).read("eventstore_report"):
+    if _read_json_path(task):
+        write_result(task, describe(task, report))
+    elif path := read_html_path(task):
         _write_page(task, report, path)
     if report.failure:
-        raise TaskFailure(f"{report.failure}. Its error is above." if report.cause else report.failure)
+        raise TaskFailure(_explain_failure(report))
+
+
+def _explain_failure(report: Report) -> str:
+    return f"{report.failure}. Its error is above." if report.cause else report.failure
+
+
+def describe(task: Action, report: Report) -> Result:
+    """Return a report as data."""
+    gossip, hostvars = report.gossip, task.variables["hostvars"]
+    results = {host: hostvars[host].get(REGISTERED) or {} for host in task.variables["ansible_play_hosts"]}
+    due = list_due(results, current_playbook.name_work(task.variables), is_dry_run=task.is_dry_run)
+    errors = list(filter(None, [report.cause, _explain_failure(report)]))
+    if _is_undeployed(task, report):
+        return Result(None, _list_support_problems(gossip), due, report.lines, errors)
+    listed = {each.playbook for each in due}
+    due += [each for each in derive_due(gossip["problems"], hostvars) if each.playbook not in listed]
+    return Result(gossip["healthy"], gossip["problems"], due, report.lines, errors)
+
+
+def begin_result(task: Action, playbook: str) -> None:
+    """Mark the JSON report as unfinished, if the playbook writes one. A bad path so fails before any change."""
+    if REPORT in get_rules(playbook).options and (path := _read_json_path(task)):
+        result_file.begin(path, Run(playbook, "", list(task.variables["hostvars"]), task.is_dry_run))
+
+
+def announce_result(task: Action, result: Result) -> None:
+    """Write what is due before this playbook runs others. The report stays unfinished until a result ``is_last``."""
+    if path := _read_json_path(task):
+        result_file.lead(path, _describe_run(task), result)
+
+
+def write_result(task: Action, result: Result, *, is_last: bool = False) -> None:
+    """Write the result of the playbook if eventstore_report names a JSON file, also in a dry run."""
+    if path := _read_json_path(task):
+        hosts, left = task.variables["ansible_play_hosts_all"], task.variables["ansible_play_hosts"]
+        if failed := [host for host in hosts if host not in left]:
+            result = result._replace(errors=[*result.errors, f"The run has failed on {', '.join(failed)}."])
+        result_file.finish(path, _describe_run(task), result, is_last=is_last)
+
+
+def read_html_path(task: Action) -> str:
+    """Return the file for an HTML report; empty if the operator wants none."""
+    path = read_given(task.variables, task._templar).read(REPORT)
+    return str(path) if path and not result_file.is_json(path) else ""
+
+
+def _read_json_path(task: Action) -> str:
+    path = read_given(task.variables, task._templar).read_if_valid(REPORT)  # the check of the options reports it
+    return str(path) if result_file.is_json(path) else ""
+
+
+def _describe_run(task: Action) -> Run:
+    hosts = list(task.variables["hostvars"])
+    return Run(current_playbook.name_begun(), task.plan["cluster_name"], hosts, task.is_dry_run)
 
 
 def format_table(task: Action, report: Report, *, is_status: bool = False) -> list[overview.Line]:
     """Return a line for each node, and the problems. The dry run of a first deployment raises no alarm."""
     plan, gossip = task.plan, report.gossip
-    if task.is_dry_run and report.lines and overview.is_new(gossip, _find_running(task)):
-        advice = [problem for problem in gossip["problems"] if problem["code"] in SUPPORT_CODES]
-        lines = (overview.Line(line, overview.DOUBTFUL) for line in format_problem_lines(advice))
+    if _is_undeployed(task, report):
+        lines = (
+            overview.Line(line, overview.DOUBTFUL) for line in format_problem_lines(_list_support_problems(gossip))
+        )
         return [overview.Line(f"{plan['cluster_name']}: no server runs yet"), *lines]
     is_brief = (is_status and gossip["healthy"]) or bool(plan.get("is_unmanaged"))
     if not is_brief and kept_authority.is_used(task, plan):  # the printed command fetches it to there
         plan = {**plan, "tls": {"ca": "."}}
     return overview.format_cluster_table(gossip, plan, brief=is_brief, is_status=is_status)
+
+
+def _is_undeployed(task: Action, report: Report) -> bool:
+    """Tell whether this is the dry run of a first deployment."""
+    return bool(task.is_dry_run and report.lines and overview.is_new(report.gossip, _find_running(task)))
+
+
+def _list_support_problems(gossip: GossipFacts) -> list[ProblemFacts]:
+    return [problem for problem in gossip["problems"] if problem["code"] in SUPPORT_CODES]
 
 
 def _find_running(task: Action) -> dict[str, bool]:

@@ -150,6 +150,7 @@ def _report(changes: _Changes, before: t.Sequence[Path], home: Path, executable:
         "changed": is_new or bool(changes.removed or changes.leftovers or changes.directories or changes.programs),
         "removed": [str(path) for path in changes.removed],
         "executable": str(home / executable),
+        "programs": after["programs"],
         "diff": {**DIFF_TITLES, "before": present, "after": after},
     }
     if changes.needs:
