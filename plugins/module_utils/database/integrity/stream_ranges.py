@@ -81,7 +81,7 @@ class StreamRanges:
         ranges, largest = [], LARGEST_NUMBERS[-1]  # a corrupt record can have one more
         while self._streams:
             name, (position, first, last) = self._streams.popitem()
-            key = hashlib.blake2b(name, digest_size=_KEY_BYTES).digest()
+            key = hashlib.sha256(name).digest()[:_KEY_BYTES]  # FIPS mode has no BLAKE2
             ranges.append((key, position, min(first, largest), min(last, largest)))
         self._bytes = 0
         ranges.sort(key=operator.itemgetter(0))
