@@ -99,7 +99,8 @@ def test_the_defaults_give_a_closed_cluster(project: Project, version: str, ip: 
     assert project.locate("eventstore1").stat().st_mode & 0o777 == 0o600
     if scheme == "https":  # so changeit has never worked
         names = {name for each in project.list_processes("eventstore1") for name in each.environ()}
-        assert {"EVENTSTORE_DEFAULT_ADMIN_PASSWORD", "EVENTSTORE_DEFAULT_OPS_PASSWORD"} <= names
+        prefix = "KURRENTDB" if version == TLS else "EVENTSTORE"
+        assert {f"{prefix}_DEFAULT_ADMIN_PASSWORD", f"{prefix}_DEFAULT_OPS_PASSWORD"} <= names
     else:
         assert "password-needed" in project.play("site", fails=True, eventstore_backup_send="true")
     said = project.play("site")

@@ -58,7 +58,7 @@ def test_it_hands_over_to_the_wanted_node_and_says_the_cost_first(nodes: ModernN
     before, wanted = nodes.leader(), nodes.others()[-1]
     access = {"tls": {"ca": str(tmp_path / "ca.crt")}, "password": ADMIN[1], "machine": f"m{wanted}"}
     told = play(tmp_path, "--check", **access)
-    assert f"n{before} would resign: writes pause for one election" in told
+    assert f"n{before} would resign: writes pause until a new leader is elected" in told
     wrong = {**access, "password": "guessed"}
     assert "the password of user admin is wrong" in play(tmp_path, "--check", fails=True, **wrong)
     assert nodes.leader() == before

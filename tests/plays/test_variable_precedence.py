@@ -111,6 +111,30 @@ def test_an_imported_playbook_has_the_variables_of_the_import_and_those_beside_t
     assert "Run them in separate commands" in project.run(1, wrapper, "staging/site.yml")
 
 
+VARS_PLUGIN = """
+from pathlib import Path
+from ansible.plugins.vars import BaseVarsPlugin
+
+class VarsModule(BaseVarsPlugin):
+    def get_vars(self, loader, path, entities):
+        file = Path(path, "data_dir.txt")
+        return {"eventstore_data_dir": file.read_text()} if file.exists() else {}
+"""
+
+
+@pytest.mark.parametrize("has_group_vars", [True, False])
+def test_every_vars_plugin_reads_beside_the_wrapper(project: Project, has_group_vars: bool) -> None:
+    """As SOPS does, the plugin outranks what Ansible's own reads."""
+    (project.folder / "vars_plugins").mkdir()
+    (project.folder / "vars_plugins/second.py").write_text(VARS_PLUGIN)
+    (project.folder / "data_dir.txt").write_text("/srv/decrypted")
+    if has_group_vars:
+        project.write("group_vars/db.yml", {"eventstore_data_dir": "/srv/encrypted"})
+    project.run(0, [{"import_playbook": "eventstore.cluster.render", "vars": {"eventstore_inventory_group": "db"}}])
+    options = yaml.safe_load((project.folder / "eventstore-rendered/db2/database.yaml").read_text())
+    assert options["Db"] == "/srv/decrypted"
+
+
 def test_one_host_does_not_lend_its_address_to_another(project: Project) -> None:
     tasks = [{"set_fact": {"eventstore_int_ip": "127.0.190.7"}}, PLAN]
     said = project.run(2, [{"hosts": "db", "tasks": tasks}], "--limit", "db1")

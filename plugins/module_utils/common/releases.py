@@ -2,7 +2,7 @@
 """The series that the vendor has released, one row each.
 
 Known versions, examples in hints, dates of support, and the stations and hops of upgrades follow from this table.
-Sources, as they were on ``READ``: the tags and the release notes in the vendor's repository.
+Sources: the tags in the vendor's repository, and its schedule and release notes as they were on ``READ``.
 """
 
 from __future__ import annotations
@@ -45,10 +45,10 @@ SERIES = (
     Series("23.10.8", date(2023, 10, 24), is_station=True),
     Series("24.2.0", date(2024, 2, 25)),
     Series("24.6.0", date(2024, 7, 1)),
-    Series("24.10.16", date(2024, 11, 13), is_station=True),  # the release notes after 24.10.14 were not read
+    Series("24.10.17", date(2024, 11, 13), is_station=True),  # after 24.10.14, only the commits were read
     Series("25.0.1", date(2025, 3, 24)),
     Series("25.1.4", date(2025, 10, 15)),
     Series("26.0.4", date(2026, 1, 16), is_station=True),
-    Series("26.1.2", date(2026, 4, 29)),
+    Series("26.1.3", date(2026, 4, 29)),
     Series("26.2.3", date(2026, 9, 30)),  # 26.2.3 is known from its container image; its release notes were not read
 )

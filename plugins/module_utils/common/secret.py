@@ -8,6 +8,8 @@ import re
 import typing as t
 from urllib.parse import urlsplit
 
+from .errors import ConfigError
+
 MASK = "********"
 _TELLING = re.compile("pass|pwd|secret|token|credential|key|connection[-_]?string|headers", re.IGNORECASE)
 _SOUNDING = re.compile("auth", re.IGNORECASE)  # LdapsAuth has a password, and much that is none
@@ -36,6 +38,18 @@ _DIRECTORIES = ("PWD", "OLDPWD", "CREDENTIALS_DIRECTORY")  # of a shell and of s
 # An option or a variable with its value, inside one word of a command, as after sh -c or env.
 _IN_WORD = re.compile(r"""(?<![^\s;&'"])(-[\w:-]+(?:=| +(?![ -]))|\w+=)("[^"]*"|'[^']*'|[^\s;&|]+)""")
 _PREFIXED = re.compile("(?:EVENTSTORE_|KURRENTDB_)(.+)", re.IGNORECASE)
+_CIPHERTEXT = re.compile(r"ENC\[[^\]]+\]")  # SOPS writes ENC[AES256_GCM,data:...]
+
+
+def require_decrypted(secret: object, where: str) -> None:
+    """Raise ConfigError for a secret that is still encrypted. Call it only to set one, as one in use must work."""
+    if _CIPHERTEXT.fullmatch(str(secret).strip()):
+        raise ConfigError(
+            "expected the decrypted secret, but got the encrypted text of SOPS, which anyone with the file can read",
+            where=where,
+            hint="Enable the plugin that decrypts it in ansible.cfg, as in vars_plugins_enabled = "
+            "host_group_vars,community.sops.sops, and do not limit it to the stage inventory",
+        )
 
 
 def is_secret_option(name: str) -> bool:

@@ -69,6 +69,12 @@ class Settings:
             return default
         return {"true": True, "false": False}.get(found.value.strip().lower())
 
+    @property
+    def has_licence_key(self) -> bool:
+        """Whether the node has a key that is not blank."""
+        key = self.find("Licensing.LicenseKey")
+        return isinstance(key, Found) and bool(key.value.strip())
+
     def locate(self, path: str) -> str:
         """Name the place that decides a setting, for a message; empty if none has it."""
         found = self.find(path)

@@ -26,5 +26,5 @@ def warn_of_licences(action: Action, cluster: t.Mapping[str, t.Any], gossip: Clu
     if trust:
         login = action.login
         admin = Admin(trust, login.user, login.password)
-    problems = licences.check_licences(nodes, admin)
+    problems = licences.check_licences(nodes, admin, is_free=licences.has_free_licence(action.plan))
     return [line.removeprefix("- ") for line in format_problem_lines(problem.facts() for problem in problems)]

@@ -17,6 +17,7 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ...module_utils.cluster.admin import users
 from ...module_utils.cluster.gossip.default_password import PASSWORD
 from ...module_utils.common.errors import ConfigError, Problem, read_remedy
+from ...module_utils.common.secret import require_decrypted
 from ...module_utils.recovery.backup import commands
 from ...module_utils.recovery.jobs import settings as jobs
 from ...module_utils.recovery.repository import settings as repository
@@ -131,6 +132,11 @@ def _validate_users(action: Action, request: first_passwords.PasswordRequest) ->
         users.read([{"name": ADMIN, "password": password}], ADMIN, passwords.VARIABLE)
     users.require_readable([users.Wanted(ADMIN, password), *wanted], [action.plan["version"]])
     _require_administrator(request, wanted)
+    for name, first in request.first.items():
+        require_decrypted(first, f"eventstore_environment, the first password of {name}")
+    for user in wanted:
+        require_decrypted(user.password, f"{_USERS}, the password of {user.name}")
+    require_decrypted(password, passwords.VARIABLE)
     for user in wanted:
         if not (user.password or user.state == users.ABSENT or user.name in (*request.first, request.login.user)):
             raise ConfigError(

@@ -8,6 +8,7 @@ import typing as t
 
 from ...module_utils.cluster.admin import users
 from ...module_utils.common.paths import join
+from ...module_utils.common.secret import require_decrypted
 from ...module_utils.config.state_types import get_host_state
 from ...module_utils.database import gate
 from ...module_utils.host.coordination import Note
@@ -133,8 +134,11 @@ def _read_logins(task: Task) -> clone_task.Logins:
     require_typed_passwords({"password": login.password, "users": listed}, task.variables, task._templar)
     require_logins(task)
     others = users.read(task.validate_arguments({"users": listed}, _USERS)["users"], login.user)
+    own = users.Wanted(login.user, login.password)
+    for user in (own, *others):
+        require_decrypted(user.password, f"the password of {user.name}")
     old = read_given(task.variables, task._templar).read("clone_password") or ""
-    return clone_task.Logins(users.Wanted(login.user, login.password), others, old)
+    return clone_task.Logins(own, others, old)
 
 
 def remove_copies(task: Task) -> StepResult:

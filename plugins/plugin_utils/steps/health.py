@@ -81,11 +81,12 @@ def recall(task: Task) -> Consumers:
 
 
 def examine(
-    task: Task, gossip: GossipFacts, enable: t.Sequence[str], *, is_status: bool = False
+    task: Task, gossip: GossipFacts, enable: t.Sequence[str], *, is_status: bool = False, sets_login: bool = False
 ) -> tuple[GossipFacts, Health]:
     """Return the cluster with the findings, and these alone. ``enable``: projections to restart if they have stopped.
 
     ``is_status``: also check every persistent subscription, and the vendor's support for the running versions.
+    ``sets_login``: a refused login is not reported, because the play sets it next.
     """
     if not gossip:
         raise GossipError("the fact es_gossip is missing", hint="Run es_gossip_facts first")
@@ -104,6 +105,8 @@ def examine(
     licensed = _select_licensed(task, gossip, is_status=is_status)
     ask = None if context else functools.partial(_ask_own_host, task, enable, watch)
     found = check_health(nodes, leader, admin, plan, enable, versions, watch=watch, licensed=licensed, ask_own_host=ask)
+    if sets_login and found.refusal:
+        found.problems.remove(found.refusal)
     found.needs_user &= context is not None
     looks = task.read_looks()
     found.problems += _find_machine_problems(looks, plan, {node.name for node in nodes}, _list_in_sync(gossip))

@@ -10,10 +10,10 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ...module_utils.common.errors import HostError, Playbook
+from ...module_utils.common.errors import Again, HostError, Playbook, Remedy, append_remedies
 from ...module_utils.deploy.plan.services import build_config_entries
 from ...module_utils.deploy.plan.waits import Absence
-from ...module_utils.host.coordination import Notes
+from ...module_utils.host.coordination import ModuleFailed, Notes
 from ...module_utils.recovery import move_data, overtaking
 from ..common import findings
 from ..common.action import TaskFailure
@@ -89,7 +89,26 @@ def revive(task: Task) -> StepResult:
 def await_start(task: Task) -> StepResult:
     """Wait until the first turn can begin. A dry run ends here."""
     done = "moved to the planned directories, where that is needed," if task.is_dry_run else "checked"
-    return turn.await_start(task, done=done)
+    try:
+        return turn.await_start(task, done=done)
+    except TaskFailure as failure:
+        if not (hosts := _list_partly_down(task)):
+            raise
+        stop = Playbook("stop", {"stop_cluster": task.plan["cluster_name"]})
+        remedy = Remedy("To move them without a quorum, first stop the whole cluster", stop, Again())
+        text = f"{failure.text}\nThe data of {', '.join(hosts)} were not moved, because some nodes there still run."
+        codes = t.cast("list[str] | None", failure.result.get("codes"))
+        raise TaskFailure(append_remedies(text, [remedy]), codes, [remedy]) from None
+
+
+def _list_partly_down(task: Task) -> list[str]:
+    """List the hosts that wait for a turn although some of their nodes are down, in a cluster without a quorum."""
+    verdict = findings.recall_verdict(task.plan)
+    if not verdict.gossip or verdict.gossip["has_quorum"]:
+        return []
+    silent = {member["host"] for member in verdict.gossip["members"] if not member["answers"]}
+    waiting = schedule.list_needing(task.variables["ansible_play_hosts"])
+    return [host for host in waiting if host in silent and verdict.absent.get(host) == Absence.OUTSIDE]
 
 
 def _require_as_planned(task: Task) -> None:
@@ -124,9 +143,13 @@ def start_after_failure(task: Task) -> StepResult:
     planned, intent = _recall(task), replace(service.read_intent(task), state="started")
     if planned.is_overtaken:
         return _SKIPPED
-    if planned.is_down and not planned.is_copied:
+    if not planned.is_down or planned.is_copied:
+        return service_calls.bring(task, replace(intent, writable=list(planned.directories.values())))
+    try:
         return service_calls.bring(task, replace(intent, unmoved=planned.directories))
-    return service_calls.bring(task, replace(intent, writable=list(planned.directories.values())))
+    except ModuleFailed:  # as before the run, so this error must not hide the one that has ended it
+        task.warn(f"The nodes of {task.host} are still down, and their data were not moved")
+        return _SKIPPED
 
 
 def rejoin(task: Task) -> StepResult:

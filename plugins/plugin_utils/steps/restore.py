@@ -165,8 +165,9 @@ def wait(task: Task) -> StepResult:
     advice = restore_host.make_coordinator(task, run).advise()
     resumed = "restored by the interrupted run, and started with all events written since,"
     done = "restored" if run.plan.must_replace else resumed
+    ending = summary.Ending(done=done, lines=advice["to_do"], operation=advice, sets_login=not run.request.other_hosts)
     try:  # with a quorum alone, the last node could still be copying data
-        return summary.finish(task, summary.Ending(done=done, lines=advice["to_do"], operation=advice)).to_result()
+        return summary.finish(task, ending).to_result()
     except TaskFailure as failure:
         if run.request.other_hosts:
             raise

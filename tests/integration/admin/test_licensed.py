@@ -77,10 +77,10 @@ def test_with_oauth_the_password_is_not_called_wrong(start: Start) -> None:
 
 def test_a_licence_that_ends_is_a_problem_in_status_and_a_warning_before_a_change(start: Start) -> None:
     made = start(12)
-    plan: t.Any = {"hosts": {}}
+    plan: t.Any = {"hosts": {}, "cluster_size": 1, "version": "26.1.0"}
     found = health.check_health([NODE], None, Admin(made.tls, *ADMIN), plan, [], {}, licensed=[NODE])
     assert [problem.code for problem in found.problems if "licence" in problem.code] == ["licence-ends-soon"]
-    action = Mock(variables={}, login=AdminLogin(*ADMIN))
+    action = Mock(variables={}, plan=plan, login=AdminLogin(*ADMIN))
     action.load_trust.return_value = made.tls
     gossip: t.Any = {"members": [{"address": f"{IP}:2113", "es_version": "26.1.0", "answers": True}]}
     (warning,) = warn_of_licences(action, {"endpoints": ENDPOINTS, "tls": {}}, gossip)

@@ -90,6 +90,14 @@ def test_a_faulted_projection_makes_the_cluster_unhealthy(check_health: Mock) ->
     assert (result["healthy"], found.running) == (False, ["q"])
 
 
+@pytest.mark.parametrize("sets_login", [False, True])
+def test_a_refused_login_is_no_problem_if_the_play_sets_it_next(check_health: Mock, sets_login: bool) -> None:
+    refusal = Problem("options-unknown", "the password is wrong", "")
+    check_health.side_effect = [health.Health(problems=[refusal], refusal=refusal)]
+    result, _found = health_steps.examine(make_task(), t.cast("t.Any", see()), [], sets_login=sets_login)
+    assert ("is wrong" in str(result["problems"])) != sets_login
+
+
 @pytest.mark.usefixtures("check_health")
 def test_a_password_with_an_undefined_template_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Display(), "warning", warn := Mock())

@@ -13,10 +13,12 @@ import typing as t
 from ...common import server_traits
 from ...common.errors import FormatError, GossipError, Playbook, Problem, Remedy
 from ...common.untrusted_input import make_printable, parse_json
+from ...config.settings import build_settings
 from ..gossip import query
 from .client import Unauthorized
 
 if t.TYPE_CHECKING:
+    from ...config.plan_types import Plan
     from ..gossip.types import ClusterFacts
     from ..gossip.view import Target
     from .client import Admin
@@ -42,8 +44,21 @@ def select_nodes(endpoints: t.Sequence[t.Any], gossip: ClusterFacts) -> list[Tar
     return [node for node in query.read_endpoints(endpoints, names=True) if str(node.address) in addresses]
 
 
-def check_licences(nodes: t.Sequence[Target], admin: Admin) -> list[Problem]:
-    """Report the nodes whose licence is invalid or expires soon. Nothing is said of a node that does not tell."""
+def has_free_licence(plan: Plan) -> bool:
+    """Tell whether the cluster is a single node without a key. From 26.2 on, it asks for a free licence."""
+    if plan["cluster_size"] != 1 or server_traits.traits(plan["version"]).licensed_single_nodes:
+        return False
+    nodes = (node for machine in plan["hosts"].values() for node in machine["nodes"])
+    return not any(
+        build_settings(plan["version"], node["options"], node["environment"]).has_licence_key for node in nodes
+    )
+
+
+def check_licences(nodes: t.Sequence[Target], admin: Admin, *, is_free: bool = False) -> list[Problem]:
+    """Report the nodes whose licence is invalid or expires soon. Nothing is said of a node that does not tell.
+
+    ``is_free``: they need no licence, so a temporary one does no harm.
+    """
     problems = []
     for node in nodes:
         try:
@@ -53,13 +68,13 @@ def check_licences(nodes: t.Sequence[Target], admin: Admin) -> list[Problem]:
             break
         except (GossipError, FormatError):
             continue
-        problem = _judge_answer(answer.status, content, node.name or str(node.address))
+        problem = _judge_answer(answer.status, content, node.name or str(node.address), is_free=is_free)
         if problem:
             problems.append(problem)
     return problems
 
 
-def _judge_answer(status: int, content: object, where: str) -> Problem | None:
+def _judge_answer(status: int, content: object, where: str, *, is_free: bool) -> Problem | None:
     if status == 404 and isinstance(content, str) and content != _PENDING:
         text = f"the vendor has rejected the licence key ({make_printable(content, 200)})"
         return Problem("licence-invalid", text, "Ask the vendor for a valid key", where, [_NEW_KEY])
@@ -67,7 +82,7 @@ def _judge_answer(status: int, content: object, where: str) -> Problem | None:
         return None
     if str(content.get("isExpired")).lower() == "true":
         return Problem("licence-invalid", "the licence has expired", _RENEW, where, [_NEW_KEY])
-    if str(content.get("isValid")).lower() == "false":
+    if str(content.get("isValid")).lower() == "false" and not is_free:
         text = "the node could not validate its licence key, and runs with a temporary licence"
         hint = "Check that the host reaches the vendor's licence server over HTTPS; the node's log has the error"
         return Problem("licence-invalid", text, hint, where)

@@ -18,8 +18,8 @@ if t.TYPE_CHECKING:
 
 SWEEP_S = 2.0
 # docs/docsite/rst/limits.rst has the measurements.
-RESIGN_COST = "writes pause for one election: a few seconds, or longer on overloaded hosts. Clients must retry"
-RESTART_COST = "writes pause for one election: several seconds. Clients must retry"
+RESIGN_COST = "writes pause until a new leader is elected: a few seconds, or longer on busy hosts. Clients must retry"
+RESTART_COST = "writes pause until a new leader is elected: several seconds. Clients must retry"
 
 
 def list_database_nodes(endpoints: t.Sequence[t.Any]) -> list[view.Target]:

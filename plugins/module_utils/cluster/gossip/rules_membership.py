@@ -247,5 +247,5 @@ def check_unexpected_member(cluster: ClusterView) -> Findings:
             yield Problem(
                 "old-member",
                 f"{node.label} is still listed ({describe_liveness(node)}), but no given endpoint has this address",
-                "If you have removed this host, wait: a dead member is dropped after 30 minutes",
+                "If you have removed this host, wait: a dead member is dropped after 30 minutes without an election",
             )

@@ -38,16 +38,10 @@ def read_planned_settings(version: str, node: ServicePlan) -> Settings:
     return build_settings(version, node["options"], node["environment"], where="eventstore_database_options")
 
 
-def has_key(settings: Settings) -> bool:
-    """Tell whether a node has a key that is not blank."""
-    key = settings.find("Licensing.LicenseKey")
-    return isinstance(key, Found) and bool(key.value.strip())
-
-
 def has_plugins(version: str, node: ServicePlan) -> bool:
     """Tell whether the node may use the plugins that need a licence (SingleNodeFallbackLicenseProvider.cs)."""
     is_free = not server_traits.traits(version).licensed_single_nodes and not _is_in_cluster(node)
-    return is_free or has_key(read_planned_settings(version, node))
+    return is_free or read_planned_settings(version, node).has_licence_key
 
 
 def list_licensed_values(version: str, settings: Settings) -> t.Iterator[tuple[str, str, str]]:
@@ -63,7 +57,7 @@ def list_licensed_values(version: str, settings: Settings) -> t.Iterator[tuple[s
 def shuts_down(version: str, node: ServicePlan) -> bool:
     """Tell whether the node would shut down with this version, because it is one of several and has no key."""
     needs_key = server_traits.traits(version).licensed_clusters and _is_in_cluster(node)
-    return needs_key and not has_key(read_planned_settings(version, node))
+    return needs_key and not read_planned_settings(version, node).has_licence_key
 
 
 def lacks_key(plan: Plan, version: str) -> bool:

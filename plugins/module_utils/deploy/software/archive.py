@@ -40,8 +40,8 @@ REFUSED = (
 MAX_LINK_HOPS = 40  # as Linux
 _REPACK = "Unpack it, and pack its files as tar.gz or zip"
 _USE_TAR = ". Up to 5.0, use the vendor's tar file, because its packages keep the program in /usr/bin"
-_FIRST_IN_NUGET = "26.0.0"
-_NUGET = "https://packages.kurrent.io/public/kurrent-latest/nuget/kurrentdb"
+_FIRST_WITHOUT_ZIP = "26.0.0"
+_CHOCOLATEY = r"C:\ProgramData\chocolatey\lib\kurrentdb"  # as in the vendor's manual
 # The server's directory in the vendor's Chocolatey packages: eventstoredb-24.10.6-ee-windows.x64. Its tar archives
 # for Linux are assumed to follow that pattern.
 _PLATFORM_RELEASE = re.compile(r"-([0-9]+\.[0-9]+\.[0-9]+)(?:-ee)?-(?:windows|linux)[.-]")
@@ -233,16 +233,13 @@ def open_archive(path: str, package: str = "") -> t.Iterator[Archive]:
 
 
 def _advise_zip(version: str) -> str:
-    """Say where the zip file for Windows is. From 26.0 on, the vendor publishes it only inside a NuGet package."""
+    """Say how to get the zip file for Windows. From 26.0 on, the vendor names only its package for Chocolatey."""
     release = parse_release(version)
-    if not release or is_newer(_FIRST_IN_NUGET, version):
+    if not release or is_newer(_FIRST_WITHOUT_ZIP, version):
         return "Use the vendor's zip file for Windows"
-    package = f"kurrentdb.{release}.nupkg"
-    download, extract = f"curl -fLO {_NUGET}/{release}/{package}", f"unzip -p {package} '*.zip'"
-    return (
-        f"The vendor's NuGet package contains the zip file. Get it on the controller with `{download}` and "
-        f"`{extract} > kurrentdb-{release}.zip`, and use that file and its checksum"
-    )
+    install = f"choco install kurrentdb --version={release}"
+    pack = f"Compress-Archive {_CHOCOLATEY}\\kurrentdb-{release}-windows.x64 kurrentdb-{release}.zip"
+    return f"To make the zip file, run `{install}` and `{pack}` on any Windows computer. Use that file and its checksum"
 
 
 def _refuse_other_formats(path: str) -> None:

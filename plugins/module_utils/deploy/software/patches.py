@@ -12,7 +12,7 @@ from pathlib import Path
 
 from ...common.errors import DistributionError
 from ...host.vendor import DATABASE, Run, program
-from .repositories import is_locked, run_when_unlocked
+from .repositories import explain_new_key, is_locked, run_when_unlocked
 
 # There only where needrestart is installed. It restarts services after updates, and does not ask the cluster.
 NEEDRESTART = Path("/etc/needrestart/conf.d")
@@ -69,7 +69,7 @@ def _fetch_lists(run: Run) -> None:
     command = ["apt-get", "--quiet", "--option=APT::Update::Error-Mode=any", "update"]
     status, output, errors = run_when_unlocked(command, run)
     if status or "Failed to fetch" in errors:
-        raise _explain_failure("apt-get update", output, errors)
+        raise explain_new_key(errors.strip(), "apt-get update") or _explain_failure("apt-get update", output, errors)
 
 
 def _await_lock(run: Run) -> None:

@@ -21,6 +21,11 @@ _SETUP = {
     "kurrentdb": "https://packages.kurrent.io/public/kurrent-latest/setup.{kind}.sh",
 }
 _ONLY_FOR_APT = ("eventstore-oss",)
+FINGERPRINT = "F2A5 5ECC 8643 7887 F40D 688E E37C EF61 4246 F899"  # of the vendor's key since 15 December 2026
+_KEY_ID = FINGERPRINT.replace(" ", "")[-16:]
+_UNKNOWN_KEY = re.compile("NO_PUBKEY|Missing key")  # as apt says it with gpgv, and with sqv
+_OF_VENDOR = re.compile(rf"{_KEY_ID}|kurrent|packages\.eventstore\.com")
+_REPOSITORY = re.compile(r"https://packages\.(?:kurrent\.io|eventstore\.com)/public/[\w-]+")
 
 
 def fetch(package: str, folder: str, run: Run) -> str:
@@ -42,10 +47,11 @@ def fetch(package: str, folder: str, run: Run) -> str:
             files = glob.glob(os.path.join(glob.escape(folder), pattern))
         if status == 0 and files:
             return _convert(files[0], run)
-        if status:
+        if status or _UNKNOWN_KEY.search(errors):  # with the old lists, apt only warns of a key
             failures[step[1]] = (errors or output).strip()
-    raise DistributionError(
-        f"{by or 'this host'} cannot get it: {'; '.join(failures.values())}",
+    problem = f"{by or 'this host'} cannot get it: {'; '.join(failures.values())}"
+    raise explain_new_key(problem, package, name) or DistributionError(
+        problem,
         where=package,
         hint="Nothing was unpacked. Add the repository with this version to the host, or set eventstore_archive",
         remedies=advise_to_add(name, by),
@@ -58,6 +64,22 @@ def advise_to_add(name: str, by: str) -> list[Remedy]:
         return []
     script = _SETUP[name].format(kind="rpm" if by == "dnf" else "deb")
     return [Remedy("To add the vendor's repository", Shell("", f"curl -fsSL {script} | sudo bash"))]
+
+
+def explain_new_key(said: str, where: str, name: str = "kurrentdb") -> DistributionError | None:
+    """Return the error for a host whose apt lacks the vendor's signing key; None if apt says nothing of that."""
+    for line in said.splitlines():
+        if _UNKNOWN_KEY.search(line) and _OF_VENDOR.search(line):
+            found = _REPOSITORY.search(line)
+            script = f"{found[0]}/setup.deb.sh" if found else _SETUP.get(name, _SETUP["kurrentdb"]).format(kind="deb")
+            purpose = "To get the new key, run the vendor's set-up script again on that host"
+            return DistributionError(
+                said,
+                where=where,
+                hint=f"The vendor changed its signing key on 15 December 2026. The new fingerprint is {FINGERPRINT}",
+                remedies=[Remedy(purpose, Shell("", f"curl -fsSL {script} | sudo bash"))],
+            )
+    return None
 
 
 def run_when_unlocked(command: list[str], run: Run, **options: str) -> tuple[int, str, str]:

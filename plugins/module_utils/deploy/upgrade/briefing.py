@@ -85,10 +85,9 @@ class Briefing(t.NamedTuple):
         playbook, options = "rolling_upgrade", {}
         if self.plan["version"] != hop["to"]:
             options["eventstore_version"] = hop["to"]  # or a forgotten edit would end in "nothing to upgrade"
-            steps.append(
-                f"In the inventory, set eventstore_version to {hop['to']}, with its eventstore_archive and "
-                "eventstore_archive_checksum."
-            )
+            has_package = all(machine["software"]["package"] for machine in self.plan["hosts"].values())
+            source = "" if has_package else ", with its eventstore_archive and eventstore_archive_checksum"
+            steps.append(f"In the inventory, set eventstore_version to {hop['to']}{source}.")
         if hop["mode"] == matrix.STOP_ALL:
             playbook = "full_stop_upgrade"
         if hop["mode"] == matrix.STOP_ALL or self._needs_every_node:

@@ -67,10 +67,11 @@ DEFECTS = (
         (span("26.1.0", "26.1.1"),),
         is_advisory=True,
     ),
-    Defect(
-        "a scavenge fails on RHEL 8 and Ubuntu 20.04, and the schema registry can miss new schemas",
-        (span("26.2.0", "26.2.1"),),
+    Defect(  # these have SQLitePCLRaw 2.1.12
+        "a scavenge fails with a glibc before 2.34, as on RHEL 8 and Ubuntu 20.04",
+        (span("24.10.16", "24.10.17"), span("26.1.2", "26.1.3"), span("26.2.0", "26.2.1")),
     ),
+    Defect("the schema registry can miss new schemas", (span("26.2.0", "26.2.1"),)),
     Defect(
         "a persistent subscription can stop delivering events",
         (span("23.10.0", "24.2.0"), span("24.10.0", "24.10.14"), span("25.1.0", "25.1.3"), span("26.0.0", "26.0.3")),
@@ -144,16 +145,22 @@ def name_supported_releases(today: date) -> str:
     return f"Supported for longer: {', '.join(map(str, reversed(list_sound_releases(today))))}"
 
 
+def describe_end_of_support(version: Version, today: date) -> str:
+    """Say that the support of a version has ended, or ends soon; else return an empty string."""
+    end = find_end_of_support(version.series)
+    if not end or today <= end - SOON:
+        return ""
+    ended = "was" if today > end else "is"
+    until = f"at least until {end}" if version.series in LONG_TERM else f"until {end}"
+    return f"{version.series} {ended} supported {until}, according to the vendor's schedule as of {READ}"
+
+
 def check_vendor_support(
     versions: t.Iterable[str], today: date, *, hint: str = "", is_routine: bool = False
 ) -> t.Iterator[Problem]:
     """Yield advice about the versions that nodes report: the end of support, with ``hint``, and known defects."""
     for version in sorted({version for version in map(parse_release, versions) if version}):
-        end = find_end_of_support(version.series)
-        if end and today > end - SOON:
-            ended = "was" if today > end else "is"
-            until = f"at least until {end}" if version.series in LONG_TERM else f"until {end}"
-            text = f"{version.series} {ended} supported {until}, according to the vendor's schedule as of {READ}"
+        if text := describe_end_of_support(version, today):
             yield Problem("support-ends", text, hint, remedies=[] if hint else advise_to_plan(version, today))
         yield from find_known_defects(version, today, is_routine=is_routine)
 

@@ -12,10 +12,11 @@ from pathlib import Path
 
 from ...common.dry_runs import read_only
 from ...common.errors import Playbook, Remedy, StorageError, end_sentence
+from ...common.secret import require_decrypted
 from ...host.files import atomic
 from ..backup import mounts
 from . import layout, rclone, rclone_setup, storage
-from .settings import ENVIRONMENT, LOCATION, NEW_REPOSITORY, STORAGE, Settings, load
+from .settings import ENVIRONMENT, LOCATION, NEW_REPOSITORY, PASSPHRASE, STORAGE, Settings, load
 
 _MODE = 0o600
 
@@ -156,6 +157,7 @@ def _try_repository(
         if leave.seen_by:
             raise report_unshared(wanted, f"{leave.seen_by} has a repository there, but this host has none") from None
         _require_outside_repository(rclone.Rclone(wanted, cluster))
+        require_decrypted(wanted.passphrase, PASSPHRASE)  # also in the dry run that precedes a deployment
         return None
     except storage.WrongPassphrase:
         if leave.is_locked or leave.creates or leave.seen_by or check or is_stored:

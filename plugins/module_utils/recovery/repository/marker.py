@@ -7,9 +7,11 @@ import contextlib
 import json
 
 from ...common.errors import FormatError, StorageError
+from ...common.secret import require_decrypted
 from ...common.untrusted_input import parse_json
 from . import layout
 from .rclone import Rclone, make_scratch
+from .settings import PASSPHRASE
 
 # How a file that rclone has encrypted begins, and by how many bytes a small one grows.
 _MAGIC, _ADDED_BYTES = b"RCLONE\0\0", 48
@@ -25,6 +27,7 @@ def write_new(files: Rclone) -> str:
 
     This overwrites what an interrupted attempt has left of that file. Some versions of rclone create a missing bucket.
     """
+    require_decrypted(files.settings.passphrase, PASSPHRASE)
     repository_id = layout.make_run_id()
     with contextlib.suppress(StorageError):  # a key may lack that right, and the write reports any other failure
         files.run("mkdir", "--s3-no-check-bucket=false", f"{files.location}/")

@@ -226,6 +226,12 @@ class ProcessProvider(Provider):
         write(self._pid_file, restarter.format_record(record.__dict__), 0o644)
 
 
+def read_last_start(request: ServiceOptions) -> tuple[t.Sequence[str], dict[str, str]]:
+    """Return the command line and the environment of the daemon; nothing unless it runs."""
+    record = Record.read(Path(request.run_dir) / f"{request.name}.pid")
+    return (record.argv, procfs.environment(record.pid)) if record and record.is_running() else ((), {})
+
+
 def follow_record(request: ServiceOptions) -> ServiceOptions:
     """Return the request with the command line of the last start, and the account of a running daemon."""
     record = Record.read(Path(request.run_dir) / f"{request.name}.pid")

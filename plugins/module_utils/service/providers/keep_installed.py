@@ -11,6 +11,7 @@ import os
 import typing as t
 from dataclasses import replace
 
+from ...common import server_traits
 from ..states import Part, State
 from .installed_command import LIBRARY_PATH, Installed, parse_command_version
 
@@ -72,6 +73,23 @@ def follow_unit(request: ServiceOptions, unit: Installed) -> tuple[ServiceOption
     if not has_new_directories:
         followed = replace(followed, writable=unit.writable)
     return followed, has_new_variables or has_new_directories
+
+
+def follow_prefixes(request: ServiceOptions, command: t.Sequence[str], installed: t.Container[str]) -> ServiceOptions:
+    """Return the request whose generated variables have the prefix under which the service has them already.
+
+    Another name would need a restart, so they are renamed only with a change of the version.
+    """
+    may_change_version = not keeps_anything(request) or VERSION in (request.context.redefine or ())
+    if may_change_version and is_other_version(request, command):
+        return request
+    environment = dict(request.environment)
+    for name in request.context.generated_variables:
+        for prefix in server_traits.traits(server_traits.RELEASES[-1]).prefixes:
+            former = prefix + name.partition("_")[2]
+            if former in installed and name in environment and name not in installed:
+                environment[former] = environment.pop(name)
+    return replace(request, environment=environment)
 
 
 def follow_command(request: ServiceOptions, command: t.Sequence[str]) -> ServiceOptions:

@@ -79,6 +79,18 @@ def test_a_node_that_has_joined_instead_of_exiting_is_not_stopped(
         assert find_stopped_nodes(monkeypatch, request, stop) == stop  # whose stop the cluster must permit
 
 
+@pytest.mark.parametrize(("third", "is_refused"), [(STARTING, True), (EXITED, False)])
+def test_a_node_is_refused_as_soon_as_it_stays_in_the_cluster(
+    monkeypatch: pytest.MonkeyPatch, third: Stop, is_refused: bool
+) -> None:
+    monkeypatch.setattr(defined_task, "JOINED_S", 0)
+    monkeypatch.setattr(defined_task.conditions, "missing", MagicMock(side_effect=[["not yet"], [], []]))
+    request = make_stop_request()
+    request.timeout = 60
+    with pytest.raises(ServiceError, match="has joined") if is_refused else contextlib.nullcontext():
+        assert find_stopped_nodes(monkeypatch, request, STARTING, STARTING, third) == EXITED
+
+
 def test_a_node_without_peers_is_not_taken_to_have_joined(monkeypatch: pytest.MonkeyPatch) -> None:
     request = make_stop_request()
     request.make_peers.return_value = None

@@ -16,6 +16,7 @@ from tests.unit.plugin_utils.deploy.test_first_passwords import EMPTY, FULL, mak
 
 REPOSITORY = {"backup_repository": "/mnt/backups", "backup_passphrase": "hunter2"}
 UNDEFINED = "hunter2{{ vault_ops }}"
+ENCRYPTED = "ENC[AES256_GCM,data:hunter2=,iv:aXY=,tag:dGFn,type:str]"
 ALL = ("repository", "timers", "passwords")
 
 
@@ -38,6 +39,8 @@ def check(given: dict[str, t.Any], sets_up: t.Sequence[str] = ALL, data: object 
         ({"backup_schedule": "daily", "admin_password": UNDEFINED}, "admin_password cannot be read"),
         ({"admin_password": "hunter2\n"}, "admin_password"),
         ({"admin_password": True}, "admin_password"),
+        ({"admin_password": ENCRYPTED}, "admin_password: expected the decrypted"),
+        ({"users": [{"name": "shop", "password": ENCRYPTED}]}, "users, the password of shop: expected the decrypted"),
         ({"users": [{"name": "shop", "password": UNDEFINED}]}, "users cannot be read"),
         ({"users": [{"name": "shop", "groups": ["writers"]}]}, "users, shop: a new cluster"),
         ({"users": "ops:hunter2"}, "users"),
@@ -56,7 +59,7 @@ def test_what_the_deployment_does_not_need_may_be_undefined_or_wrong() -> None:
     assert (
         check({"admin_password": UNDEFINED, "users": [{"password": UNDEFINED}], "backup_passphrase": UNDEFINED}) == ""
     )
-    assert check({"users": "ops"}, data=FULL) == ""
+    assert check({"users": "ops"}, data=FULL) == check({"admin_password": ENCRYPTED}, data=FULL) == ""
     assert check({"users": [{"name": "ops"}, {"name": "former", "state": "absent"}]}) == ""
     assert check({"admin_user": "ann", "users": [{"name": "ann"}]}) == ""
 

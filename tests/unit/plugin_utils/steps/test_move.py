@@ -12,9 +12,12 @@ from ansible import constants
 from ansible.errors import AnsibleActionFail
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.waits import Absence
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import move_data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs, step
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import findings, runs, step
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service import schedule, service_calls
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import move as move_steps
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import report
@@ -183,6 +186,32 @@ def test_after_a_failure_a_node_gets_the_new_directory_only_if_that_exists(
     run("start_after_failure", task)
     intent = bring.call_args.args[1]
     assert (intent.state, f"{tmp_path}/old" in intent.writable, not intent.unmoved) == ("started", has_both, has_both)
+
+
+@pytest.mark.parametrize(("absence", "fails"), [("down", False), ("", True)])
+def test_a_node_that_stays_down_does_not_hide_why_the_run_has_failed(
+    task: Values, bring: mock.Mock, absence: str, fails: bool
+) -> None:
+    run("survey", task, absence=absence)
+    bring.side_effect = ModuleFailed({"failed": True, "msg": "the disk is full"})
+    result = run("start_after_failure", task)
+    assert (bool(result.get("failed")), "still down" in str(result.get("warnings"))) == (fails, not fails)
+
+
+@pytest.mark.parametrize(("has_quorum", "answers", "is_told"), [(0, 0, True), (1, 0, False), (0, 1, False)])
+def test_a_host_that_is_partly_down_is_told_to_stop_the_cluster_if_it_has_no_quorum(
+    task: Values, monkeypatch: pytest.MonkeyPatch, has_quorum: int, answers: int, is_told: bool
+) -> None:
+    run("survey", task, absence="outside")
+    plan: t.Any = {"cluster_name": "orders"}
+    gossip: t.Any = {"has_quorum": has_quorum, "members": [{"host": "es1", "answers": answers}]}
+    monkeypatch.setattr(
+        findings, "recall_verdict", lambda _plan: findings.Verdict(gossip, absent={"es1": Absence.OUTSIDE})
+    )
+    monkeypatch.setattr(move_steps.turn, "await_start", mock.Mock(side_effect=TaskFailure("no quorum", ["no-quorum"])))
+    with pytest.raises(AnsibleActionFail, match="no quorum") as refusal:
+        run_step("move.await_start", {"preflight_plan": plan, "ansible_play_hosts": ["es1"]})
+    assert ("eventstore.cluster.stop -e stop_cluster=orders" in str(refusal.value)) == is_told
 
 
 def test_nothing_moves_if_a_host_has_dropped_out() -> None:

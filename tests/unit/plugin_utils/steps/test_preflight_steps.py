@@ -173,13 +173,13 @@ def test_a_windows_host_of_26_is_told_how_to_get_the_zip_file(host: Host, tmp_pa
     for name in ["KurrentDB.exe"] if kind == "gztar" else ["kurrentdb.nuspec", "server.zip"]:
         (content / name).write_text("content")
     path = pathlib.Path(shutil.make_archive(str(tmp_path / "download"), kind, content))
-    host.need(path, executable="KurrentDB.exe", home="c:\\es\\26.1.2")
+    host.need(path, executable="KurrentDB.exe", home="c:\\es\\26.1.3")
     host.machine.update(platform="windows", nodes=[], manager=None)
     host.run_windows()
     (problem,) = host.inspect()["problems"]
     assert words in problem["text"]
     guide = (pathlib.Path(__file__).parents[4] / "docs/docsite/rst/windows.rst").read_text("utf-8")
-    assert re.findall("`(.*?)`", problem["hint"]) == re.findall(r"\$ ((?:curl|unzip) .*)", guide) != []
+    assert re.findall("`(.*?)`", problem["hint"]) == re.findall(r"(?m)^ +((?:choco|Compress-Archive) .*)", guide) != []
 
 
 def test_a_replaced_host_that_goes_back_asks_for_the_old_package(host: Host, archive: pathlib.Path) -> None:

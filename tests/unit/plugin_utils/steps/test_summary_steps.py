@@ -225,6 +225,13 @@ def test_a_play_that_brings_a_version_says_what_status_would_say_of_it(ended, ve
     assert f"- {code}: {version[:4]}" in "".join(ended(gossip, changed, **given)[2])
 
 
+def test_a_deployment_does_not_warn_of_a_defect_that_no_release_fixes(ended):
+    given = {"done": "checked", "version": True, "planned": {"version": "26.0.4"}}
+    gossip = healthy()
+    gossip["members"] = [{**member, "es_version": "26.0.4"} for member in gossip["members"]]
+    assert "known-defect" not in "".join(ended(gossip, {"host2": {REGISTERED: {"changed": True}}}, **given)[2])
+
+
 def test_without_show_only_a_failure_shows_the_cluster(ended):
     assert ended(healthy(), is_shown=False)[2] == []
     with pytest.raises(AnsibleActionFail, match=r"orders: no quorum\. The problems"):

@@ -251,6 +251,22 @@ def test_a_password_that_is_set_back_to_the_default_is_reported(cluster: Cluster
     assert "ops" in cluster.bring(Wanted("ops", "changeit"))["default_passwords"]
 
 
+ENCRYPTED = "ENC[AES256_GCM,data:c2VjcmV0,iv:aXY=,tag:dGFn,type:str]"
+
+
+@pytest.mark.parametrize("name", ["admin", "ops", "new"])
+def test_the_encrypted_text_of_sops_does_not_become_a_password(cluster: Cluster, name: str) -> None:
+    with pytest.raises(ConfigError, match="encrypted text of SOPS"):
+        cluster.bring(Wanted(name, ENCRYPTED))
+    assert cluster.sent == []
+
+
+def test_a_user_who_has_that_text_as_its_password_can_keep_it_or_lose_it(cluster: Cluster) -> None:
+    cluster.users["ops"] |= {"password": ENCRYPTED}
+    assert not cluster.bring(Wanted("ops", ENCRYPTED))["changed"]
+    assert cluster.bring(Wanted("ops", "decrypted"))["changes"] == ["ops: password"]
+
+
 def test_no_user_is_removed_if_a_later_entry_is_refused(cluster: Cluster) -> None:
     with pytest.raises(ConfigError, match="line break"):
         cluster.bring(Wanted("ops", state="absent"), Wanted("admin", "new\n"))

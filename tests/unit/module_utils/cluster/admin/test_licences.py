@@ -74,3 +74,23 @@ def test_only_nodes_that_answer_and_can_have_a_key_are_asked() -> None:
     gossip: t.Any = {"members": members}
     chosen = licences.select_nodes([member["address"] for member in members], gossip)
     assert [str(node.address) for node in chosen] == ["127.0.240.1:2113"]
+
+
+@pytest.mark.parametrize(
+    ("version", "size", "given", "codes"),
+    [
+        ("26.2.3", 1, {}, []),
+        ("26.2.3", 1, {"options": {"Licensing": {"LicenseKey": "key"}}}, ["licence-invalid"]),
+        ("26.2.3", 1, {"environment": {"KURRENTDB_LICENSING__LICENSE_KEY": "key"}}, ["licence-invalid"]),
+        ("26.2.3", 3, {}, ["licence-invalid"]),
+        ("26.1.3", 1, {}, ["licence-invalid"]),
+    ],
+)
+def test_a_node_that_needs_no_licence_need_not_reach_the_vendor(
+    version: str, size: int, given: dict[str, t.Any], codes: list[str]
+) -> None:
+    node = {"options": {}, "environment": {}, **given}
+    plan: t.Any = {"version": version, "cluster_size": size, "hosts": {"n1": {"nodes": [node]}}}
+    admin = Mock(send=Mock(return_value=licence("2,912,077.00", isValid="false")))
+    problems = licences.check_licences(NODES[:1], admin, is_free=licences.has_free_licence(plan))
+    assert [problem.code for problem in problems] == codes

@@ -83,3 +83,12 @@ def test_a_disk_that_is_reported_as_full_is_not_called_unchecked() -> None:
     ]
     gossip: t.Any = {"members": members, "managers": [], "problems": [FULL], "master": None}
     assert next(overview.list_unchecked(gossip)) == "Free disk space on es3"
+
+
+def test_the_disk_of_a_replaced_host_is_not_called_unchecked() -> None:
+    members = [
+        {"name": "es1/database", "host": "es1", "free_bytes": 2**30},
+        {"name": "10.0.0.3:2113", "address": "10.0.0.3:2113", "host": "", "is_alive": False, "free_bytes": None},
+    ]
+    gossip: t.Any = {"members": members, "managers": [], "problems": [], "master": None}
+    assert "disk" not in str(list(overview.list_unchecked(gossip)))

@@ -153,6 +153,8 @@ def test_over_tls_the_authority_and_the_name_in_the_certificate_belong_to_the_co
     plan["endpoints"] = [{"address": "10.0.0.1:2113", "server_name": name}]
     lines = [line.text for line in format_cluster_table(cluster(3, managers=False), plan)]
     assert f"State of the cluster: {command}" in lines
+    generated = format_cluster_table(cluster(3, managers=False), {**plan, "tls": {"ca": "."}})
+    assert any(line.text.startswith("State of the cluster, once you have fetched its CA: ") for line in generated)
 
 
 def test_several_nodes_of_a_machine_have_a_line_each_and_the_manager_one():

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import DistributionError
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import repositories
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import patches, repositories
 
 # As apt 2.6.1 says it.
 LOCKED = "E: Could not get lock /var/lib/apt/lists/lock. It is held by process 4711 (apt-get)"
@@ -80,3 +80,39 @@ def test_it_waits_for_another_apt(tmp_path: Path) -> None:
 def test_after_a_while_it_says_what_was_in_the_way(tmp_path: Path) -> None:
     with pytest.raises(DistributionError, match=r"lists/lock\. It is held by process 4711"):
         repositories.fetch("kurrentdb=26.1.0", str(tmp_path), Apt(locked=10**9).run)
+
+
+LTS = "https://packages.kurrent.io/public/kurrent-lts"
+WITHOUT_KEY = "W: GPG error: {}/deb/debian bookworm InRelease: The following signatures couldn't be verified: {}"
+
+
+def make_apt(said: str, status: int) -> t.Any:
+    return lambda command, **_options: (status, "", said) if "update" in command else (100, "", UNKNOWN)
+
+
+@pytest.mark.parametrize(
+    ("source", "reason", "script"),
+    [
+        (LTS, "NO_PUBKEY E37CEF614246F899", LTS),
+        (LTS, "Missing key F2A55ECC86437887F40D688EE37CEF614246F899, which is needed", LTS),
+        ("http://mirror.test", "NO_PUBKEY E37CEF614246F899", "https://packages.kurrent.io/public/kurrent-latest"),
+    ],
+)
+def test_a_host_without_the_vendors_new_key_is_told_to_run_its_script_again(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, source: str, reason: str, script: str
+) -> None:
+    monkeypatch.setattr(patches, "program", lambda: "apt-get")
+    said, advice = WITHOUT_KEY.format(source, reason), f"4246 F899.* again .*{script}/setup.deb.sh"
+    with pytest.raises(DistributionError, match=advice):
+        repositories.fetch("kurrentdb=26.1.0", str(tmp_path), make_apt(said, 0))
+    with pytest.raises(DistributionError, match=advice):
+        patches.find_updates(make_apt(said, 100))
+
+
+def test_the_key_of_another_repository_is_not_taken_for_the_vendors() -> None:
+    said = WITHOUT_KEY.format("http://other.test", "NO_PUBKEY 0123456789ABCDEF")
+    assert repositories.explain_new_key(f"{said}\nE: Failed to fetch {LTS}", "apt-get update") is None
+
+
+def test_the_manual_has_the_fingerprint() -> None:
+    assert repositories.FINGERPRINT in (Path(__file__).parents[5] / "docs/docsite/rst/deploy.rst").read_text("utf-8")

@@ -319,3 +319,13 @@ def test_logs_that_stand_still_prevent_a_hop_unless_it_is_their_cure(codes, is_r
     gossip = {**HEALTHY, "has_quorum": False, "is_stalled": True, "problems": problems}
     said = find_upgrade_refusal(*begin(gossip=gossip))
     assert ("takes no writes" in said, bool(said)) == (is_refused, is_refused)
+
+
+@pytest.mark.parametrize("asked", [NOTHING, Asked(check=True)])
+@pytest.mark.parametrize(("target", "is_told"), [("26.1.3", True), ("26.0.4", False)])
+def test_an_upgrade_begins_by_saying_that_its_target_is_out_of_support(monkeypatch, asked, target, is_told):
+    monkeypatch.setattr(refusals.support, "get_today", lambda: refusals.support.READ)
+    monkeypatch.setattr(refusals.report, "plan_upgrade_route", lambda *_given, **_how: refusals.Way([{"to": target}]))
+    monkeypatch.setattr(refusals, "find_upgrade_refusal", lambda *_given: "")
+    lines = refusals.check(HEALTHY, PLAN, RUN, asked).lines
+    assert [line[:35] for line in lines] == ["26.1 was supported until 2026-09-30"] * is_told

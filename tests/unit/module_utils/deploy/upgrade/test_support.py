@@ -41,7 +41,7 @@ def told(version: str, today: date) -> list[tuple[str, str]]:
             ["25.1 was supported until 2026-01-16, according to the vendor's schedule as of 2026-10-27"],
         ),
         (
-            "26.1.2",
+            "26.1.3",
             date(2026, 10, 1),
             ["26.1 was supported until 2026-09-30, according to the vendor's schedule as of 2026-10-27"],
         ),
@@ -67,8 +67,11 @@ def test_the_end_of_support(version: str, today: date, expected: list[str]) -> N
         ("24.10.1", ["26.0.4", "26.0.4", "26.0.4"]),
         ("26.1.0", ["26.2.3", "26.2.3"]),
         ("26.1.1", ["26.2.3"]),
-        ("26.1.2", []),
-        ("26.2.0", ["26.2.3", "26.2.3"]),
+        ("24.10.16", ["26.0.4"]),
+        ("24.10.17", []),
+        ("26.1.2", ["26.2.3"]),
+        ("26.1.3", []),
+        ("26.2.0", ["26.2.3", "26.2.3", "26.2.3"]),
         ("26.2.1", ["26.2.3"]),
         ("26.2.2", []),
         ("26.2.3", []),
@@ -93,7 +96,7 @@ def test_a_routine_check_names_a_vulnerability_that_no_release_fixes(monkeypatch
 
 def test_a_supported_series_is_not_left_for_a_defect_that_it_fixes() -> None:
     (problem,) = support.find_known_defects(Version.parse("24.10.13"), date(2026, 5, 1))
-    assert problem.hint == "Upgrade to 24.10.16"
+    assert problem.hint == "Upgrade to 24.10.17"
 
 
 def list_releases() -> t.Iterator[Version]:
@@ -165,7 +168,7 @@ def test_the_table_is_in_order() -> None:
 
 def test_the_plan_of_an_upgrade_names_supported_releases_and_not_itself() -> None:
     today = date(2026, 12, 24)
-    (problem,) = support.check_vendor_support(["26.1.2"], today, hint=support.name_supported_releases(today))
+    (problem,) = support.check_vendor_support(["26.1.3"], today, hint=support.name_supported_releases(today))
     assert problem.hint == "Supported for longer: 26.0.4, 26.2.3"
 
 

@@ -402,3 +402,13 @@ def test_only_a_rolling_hop_without_a_spare_node_has_an_outage_to_confirm(size, 
     said = " ".join(briefing.format_lines(route.lines))
     assert ("has an outage" in said, "never all nodes down" in said) == (has_outage, not has_outage)
     assert ("stop_cluster=cluster1" in briefing.list_next_steps()[-1]) == has_outage
+
+
+@pytest.mark.parametrize(("archive", "is_named"), [({}, False), ({"eventstore_archive": "server.tar.gz"}, True)])
+def test_only_an_inventory_with_an_archive_is_told_to_change_it(archive, is_named):
+    checksum = {"eventstore_archive_checksum": f"sha256:{'0' * 64}"} if archive else {}
+    made = planned(eventstore_version="26.0.3", eventstore_discovery="seeds", **archive, **checksum)
+    route = plan_with_support(gossip(*["26.0.3"] * 3), made, "26.0.4")
+    steps = Briefing(made, route.hops, route.overview, Assessment("26.0.3", "26.0.4", [], [], [])).list_next_steps()
+    (step,) = [step for step in steps if "set eventstore_version to 26.0.4" in step]
+    assert ("eventstore_archive" in step) == is_named

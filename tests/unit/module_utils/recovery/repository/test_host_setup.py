@@ -18,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     host_setup,
+    marker,
     rclone,
     settings,
     storage,
@@ -123,6 +124,19 @@ def test_the_certificates_for_aws_reach_rclone_as_its_own_option(monkeypatch: py
     monkeypatch.setenv("AWS_CA_BUNDLE", "/etc/ca.pem")
     environment = rclone.Rclone(settings.Settings("a:b", {"a": {"type": "s3"}}), "orders").environment
     assert (environment["RCLONE_CA_CERT"], environment.get("AWS_CA_BUNDLE")) == ("/etc/ca.pem", None)
+
+
+@needs_rclone
+def test_the_encrypted_text_of_sops_opens_a_repository_but_begins_none(tmp_path: Path) -> None:
+    path, text = tmp_path / "repository.json", "ENC[AES256_GCM,data:c2VjcmV0,iv:aXY=,tag:dGFn,type:str]"
+    wanted = make_settings(tmp_path, text)
+    for check in (True, False):
+        with pytest.raises(ConfigError, match="eventstore_backup_passphrase: expected the decrypted"):
+            host_setup.set_up(wanted, "orders", path, CREATE, check=check)
+    assert not list(tmp_path.iterdir())
+    with mock.patch.object(marker, "require_decrypted"):  # as 3.0.0 did
+        made = create(tmp_path, text)
+    assert host_setup.set_up(wanted, "orders", path, CREATE, check=False).id == made.id
 
 
 @needs_rclone

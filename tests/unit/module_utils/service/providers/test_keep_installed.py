@@ -230,3 +230,35 @@ def test_a_new_limit_and_a_removed_command_are_pending_restarts(host: Host, monk
     os.utime(host.units / "es.service.d/override.conf", (started + 1,) * 2)
     host.run(redefine=[])
     assert "override.conf was written" in host.running.find_restart_reasons(pid)[0]
+
+
+OLD_NAME, NEW_NAME = "EVENTSTORE_DEFAULT_ADMIN_PASSWORD", "KURRENTDB_DEFAULT_ADMIN_PASSWORD"
+GENERATED: Arguments = {"environment": {NEW_NAME: "first"}, "generated_variables": [NEW_NAME]}
+
+
+@pytest.fixture
+def secure(host: Host) -> Host:
+    """An insecure node would refuse the first passwords."""
+    host.config.write_text("Db: /data\nDev: true\n")
+    return host
+
+
+@pytest.mark.parametrize("redefine", [["all"], ["environment"], ["version"], []], ids=str)
+def test_a_generated_variable_keeps_its_old_prefix(secure: Host, redefine: list[str]) -> None:
+    secure.run(redefine=["all"], environment={OLD_NAME: "first"}, **NEWER)
+    before = secure.read_units()
+    assert not secure.run(redefine=redefine, **GENERATED, **NEWER)["changed"]
+    assert (secure.read_units(), secure.running.definition.environment) == (before, {OLD_NAME: "first"})
+
+
+@pytest.mark.parametrize(("redefine", "name"), [("all", NEW_NAME), ("version", NEW_NAME), ("environment", OLD_NAME)])
+def test_a_generated_variable_gets_the_new_prefix_with_the_new_version(secure: Host, redefine: str, name: str) -> None:
+    secure.run(redefine=["all"], environment={OLD_NAME: "first"})
+    secure.run(redefine=[redefine], **GENERATED, **NEWER)
+    assert systemd.read_installed_environment("es") == {name: "first"}
+
+
+def test_the_operator_can_rename_a_variable(secure: Host) -> None:
+    secure.run(redefine=["all"], environment={OLD_NAME: "first"}, **NEWER)
+    secure.run(redefine=["all"], environment={NEW_NAME: "first"}, **NEWER)
+    assert systemd.read_installed_environment("es") == {NEW_NAME: "first"}
