@@ -32,3 +32,4 @@ bugfixes:
     seconds, and that refusal is no longer followed by the error of another host that stays down.
   - restore - it no longer reports a wrong password just before it sets that password.
   - site - it no longer warns of a defect of the server that no release fixes. ``upgrade_plan`` and the upgrades still do.
+  - renew_certificates - a run that changes only the trusted CAs says so, instead of "nothing to renew".

@@ -124,6 +124,14 @@ def test_the_last_line_says_what_was_renewed(
     assert said in others.show.call_args.args[0]
 
 
+def test_the_last_line_tells_of_a_change_of_the_trusted_cas(others: mock.Mock) -> None:
+    prepare(others, see("new"), "new")
+    others.finish.return_value = summary.Answer(see("new"))
+    renewal.drop_authorities(make())
+    renewal.conclude(make())
+    assert "the trusted CAs, were updated on es1" in others.show.call_args.args[0]
+
+
 def test_a_node_that_still_serves_its_old_certificate_fails_the_renewal(others: mock.Mock) -> None:
     prepare(others, see("old"), "new")
     others.finish.return_value = summary.Answer(see("old"))
