@@ -86,7 +86,7 @@ CHECKS = {
     "ansible-lint": "ansible-lint -q",
     "galaxy": "python scripts/galaxy.py",
     "oldest-core": f".cache/cores/{OLDEST_CORE}/bin/{PYTEST} {INTERNALS} {LIFE_CYCLE}",
-    "middle-core": f".cache/cores/{MIDDLE_CORE}/bin/{PYTEST} {INTERNALS} {LIFE_CYCLE}",
+    "middle-core": f".cache/cores/{MIDDLE_CORE}/bin/{PYTEST} {INTERNALS} {LIFE_CYCLE} tests/plays/test_mitogen.py",
     # Where machines cannot be made it says why and is skipped, or fails with LAB_HOSTS_REQUIRED, as tests with them do.
     "machines": "scripts/molecule --no-install --power-cuts systemd@debian-13",
     "windows": "scripts/molecule --no-install windows",

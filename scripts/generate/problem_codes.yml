@@ -1718,7 +1718,7 @@ codes:
     meaning: >-
       Gossip still lists a dead server that is not in the inventory. For one that is alive, see [unexpected-member].
     remedy: >-
-      If you have removed that host, do nothing: gossip drops a dead member after 30 minutes.
+      If you have removed that host, do nothing: gossip drops a dead member after 30 minutes without an election.
 
   old-site-runs:
     severity: [unhealthy]

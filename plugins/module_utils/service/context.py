@@ -49,6 +49,7 @@ class TaskContext:
     run_s: float = 0.0  # for how long the run of Ansible has lasted
     reader: Reader | None = None  # set for an operator's own task for an installed service
     as_node: AsNode | None = None
+    generated_variables: t.Sequence[str] = ()  # the names in ``environment`` that are not the operator's
     hold_limit: str = ""  # the --limit of the run
     hold_owner: str = ""  # set if this run has held the nodes
     # From the action: what the play has seen

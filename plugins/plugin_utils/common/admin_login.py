@@ -129,8 +129,9 @@ def build_environment(action: Action, version: str) -> dict[str, str]:
         return {}
     kept, supplied = kept_secrets.read(action), read_supplied_first_passwords(plan)
     generated = {ADMIN: kept.first_admin_password, OPS: kept.first_ops_password}
-    return {  # 24.10 ignores the prefix KURRENTDB_
-        f"EVENTSTORE_DEFAULT_{user.upper()}_PASSWORD": password
+    prefix = server_traits.traits(version).prefixes[0]
+    return {
+        f"{prefix}DEFAULT_{user.upper()}_PASSWORD": password
         for user, password in generated.items()
         if password and user not in supplied
     }

@@ -48,6 +48,7 @@ class Installed(t.NamedTuple):
 
 _BEFORE = Note[Before]("cluster before the renewal", lasts_for_playbook=True)
 _INSTALLED = Notes[Installed]("renewed certificate", lasts_for_playbook=True)
+_CHANGED = Notes[bool]("changed by the renewal", lasts_for_playbook=True)  # in any of its steps
 
 
 def require_hosts(task: Task) -> None:
@@ -114,6 +115,8 @@ def _install(task: Task, part: str, renew_days: int = node_certificates.RENEW_DA
         return {"skipped": True}
     order = node_certificates.Order(part, renew_days, is_renewal=True)
     done = node_certificates.install(task, order, check=task.is_dry_run)
+    if done.is_changed:
+        notes.keep(_CHANGED.of(task.host), True)
     if facts := done.certificate:
         notes.keep(_INSTALLED.of(task.host), Installed(facts["thumbprint"], facts["not_after"], done.is_changed))
     return node_certificates.describe(done)
@@ -130,6 +133,9 @@ def _list_unserved(installed: t.Mapping[str, Installed], served: Served) -> list
 def _describe(task: Task, installed: t.Mapping[str, Installed]) -> str:
     if renewed := _list_unserved(installed, notes.need(_BEFORE).served):
         return f"{'would be renewed' if task.is_dry_run else 'renewed'} on {', '.join(renewed)}"
+    if changed := [host for host in installed if notes.recall(_CHANGED.of(host))]:
+        done = "would be updated" if task.is_dry_run else "were updated"
+        return f"no certificate was due, but other files, such as the trusted CAs, {done} on {', '.join(changed)}"
     if not installed:
         return "nothing to renew: the collection manages no certificates on these hosts"
     days = (min(parse_iso(found.not_after) for found in installed.values()) - datetime.now(timezone.utc)).days

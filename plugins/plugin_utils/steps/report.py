@@ -147,8 +147,8 @@ def format_table(task: Action, report: Report, *, is_status: bool = False) -> li
         )
         return [overview.Line(f"{plan['cluster_name']}: no server runs yet"), *lines]
     is_brief = (is_status and gossip["healthy"]) or bool(plan.get("is_unmanaged"))
-    if not is_brief and kept_authority.is_used(task, plan):  # the printed command fetches it to there
-        plan = {**plan, "tls": {"ca": "."}}
+    if not is_brief and kept_authority.is_used(task, plan):
+        plan = {**plan, "tls": {"ca": overview.FETCHED_CA}}
     return overview.format_cluster_table(gossip, plan, brief=is_brief, is_status=is_status)
 
 
