@@ -9,6 +9,7 @@ import typing as t
 
 from ..module_utils.host.coordination import ModuleFailed
 from ..plugin_utils import steps
+from ..plugin_utils.common import used_files
 from ..plugin_utils.common.action import Result, Spec
 from ..plugin_utils.common.step import StepResult, Task
 
@@ -26,6 +27,8 @@ _TYPES: Spec = {
     "list[str]": {"type": "list", "elements": "str"},
 }
 
+used_files.import_before_each_fork()
+
 
 class ActionModule(Task):
     """Checks the task's other options against the step's signature."""
@@ -33,6 +36,7 @@ class ActionModule(Task):
     def act(self) -> Result:
         given = dict(self._task.args)
         step = find_step(given.pop("run"))
+        used_files.note(step.__module__)
         try:
             result = step(self, **self.validate_arguments(given, derive_spec(step)))
         except ModuleFailed as failure:

@@ -49,6 +49,7 @@ ALLOWED = {
     f"{UTILS}/recovery/jobs/backup_proof.py": (1, "a note"),
     "plugins/module_utils/recovery/jobs/setup.py": (2, "units and their stamps"),
     f"{UTILS}/deploy/upgrade/host_files.py": (1, "the note of an upgrade, and the mark of a full stop"),
+    "plugins/plugin_utils/common/packed_modules.py": (2, "packed modules on the controller"),
     "plugins/plugin_utils/config/certificate_folder.py": (1, "certificates on the controller"),
     "plugins/plugin_utils/recovery/transfer_agent.py": (10, "its own unfinished copy of a backup, and stale notes"),
     "plugins/plugin_utils/windows/disk.py": (1, "by the mirror, which replaces nothing"),

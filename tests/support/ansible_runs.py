@@ -3,22 +3,34 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import re
 import subprocess
 import sys
+import tempfile
 import typing as t
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
 BIN = Path(sys.executable).parent
 PLUGINS = ROOT / "tests/doubles/callback_plugins"  # one of them halves the time of a play
+PACKED_MODULES = ROOT / ".cache/eventstore-modules"
 # No play may make Ansible say this, whatever its result. 2.16.20 deprecates its own task that validates a role.
 ANSIBLE_COMPLAINS = re.compile(
     r"DEPRECATION WARNING\]: (?!Using a mapping for `action`)|Callback dispatch|Failure using method|Traceback \(most"
 )
 # The environment of a run with Ansible's own defaults, in a directory that has no ansible.cfg.
 WITHOUT_CONFIG = {"ANSIBLE_CONFIG": None, "ANSIBLE_COLLECTIONS_PATH": ROOT / "collections"}
+
+
+def share_packed_modules(home: Path) -> None:
+    """Let a temporary controller use the modules that the collection has kept in the runs of other tests."""
+    if home.is_relative_to(tempfile.gettempdir()):
+        with contextlib.suppress(OSError):  # it has them already, or the clone is read-only
+            PACKED_MODULES.mkdir(mode=0o700, parents=True, exist_ok=True)
+            home.mkdir(parents=True, exist_ok=True)
+            (home / PACKED_MODULES.name).symlink_to(PACKED_MODULES)
 
 
 def start_ansible(
@@ -38,6 +50,7 @@ def start_ansible(
     variables, or removes those that are None. Without ``inherit``, the run gets none of the test's own.
     ``within`` is a command that runs the program.
     """
+    share_packed_modules(home or Path(os.environ.get("ANSIBLE_HOME", "")))
     variables: dict[str, object] = {
         **(os.environ if inherit else {}),
         "ANSIBLE_CALLBACK_PLUGINS": PLUGINS,

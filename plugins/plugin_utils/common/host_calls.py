@@ -16,7 +16,7 @@ from ...module_utils.common.errors import HostError
 from ...module_utils.host import calls
 from ...module_utils.host.coordination import ModuleFailed
 from ...module_utils.host.files import atomic
-from . import ansible_internals
+from . import ansible_internals, packed_modules
 from .remote.logins import visit_host
 
 if t.TYPE_CHECKING:
@@ -112,7 +112,7 @@ def _hide_answer(action: Action) -> t.Iterator[None]:
 
 def _make_module(called: str) -> str:
     """Write the module for the functions of one file into Ansible's temporary directory, and return its name."""
-    name = "es_" + called.partition(".module_utils.")[2].replace(".", "_")
+    name = packed_modules.GENERATED_PREFIX + called.partition(".module_utils.")[2].replace(".", "_")
     path = Path(constants.DEFAULT_LOCAL_TMP, name, f"{name}.py")  # type: ignore[attr-defined] # set at import
     if not path.exists():
         path.parent.mkdir(exist_ok=True)

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """This plugin keeps what Ansible compiles from one run of a test to the next, which halves the time of a play.
 
-Without it, each worker compiles the files of the collection that it imports and each template that it meets, and each
-run packs its modules anew. The search for cycles among objects is off too: it finds few, and makes each worker copy its
-parent's memory.
+Without it, each worker compiles the files of the collection that it imports and each template that it meets. The
+search for cycles among objects is off too: it finds few, and makes each worker copy its parent's memory.
 """
 
 from __future__ import annotations
@@ -27,7 +26,7 @@ from ansible.utils.collection_loader._collection_finder import _AnsibleCollectio
 
 ROOT = Path(__file__).resolve().parents[3]
 CACHE = ROOT / ".cache" / "compiled"
-# That of requirements/run.txt. Any other packs its modules and compiles its templates itself, as for a user.
+# That of requirements/run.txt. Any other compiles its templates itself, as for a user.
 PINNED_CORE = "2.22."
 
 
@@ -54,21 +53,14 @@ def find_plugins() -> Path:
         return ROOT / "plugins"
 
 
-def make_cache(*sources: Path) -> Path:
-    """Return a directory for what is made from the Python files in these directories, as they are now."""
+def make_cache(sources: Path) -> Path:
+    """Return a directory for what is made from the Python files in this directory, as they are now."""
     digest = hashlib.sha256(f"{sys.version} {release.__version__} {jinja2.__version__}".encode())
-    for path in sorted(path for directory in sources for path in directory.rglob("*.py")):
+    for path in sorted(sources.rglob("*.py")):
         digest.update(bytes(path) + path.read_bytes())
     cache = CACHE / digest.hexdigest()
     cache.mkdir(parents=True, exist_ok=True)
     return cache
-
-
-def keep_modules(cache: Path) -> None:
-    """Replace the directory in which Ansible keeps the packed modules of one run. Ansible locks each file of it."""
-    link = Path(vars(constants)["DEFAULT_LOCAL_TMP"], "ansiballz_cache")
-    if not link.exists():  # it does for the second playbook of one command
-        link.symlink_to(cache)
 
 
 def keep_templates(cache: Path) -> None:
@@ -115,7 +107,6 @@ class CallbackModule(CallbackBase):
         use_pycache()
         if release.__version__.startswith(PINNED_CORE):
             plugins = find_plugins()
-            keep_modules(make_cache(plugins / "modules", plugins / "module_utils"))
             keep_templates(make_cache(plugins / "filter"))  # a filter's decorators decide how it is called
             keep_variable_files(plugins.resolve().parent / "playbooks")
             filter_loader.get("bool")  # loads all of Ansible's own, so that no worker has to

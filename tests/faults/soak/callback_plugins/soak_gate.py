@@ -14,7 +14,6 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible import constants
 from ansible.executor.task_executor import TaskExecutor
 from ansible.plugins.callback import CallbackBase
 
@@ -46,13 +45,6 @@ def reaches_gate(folder: Path, gate: dict[str, t.Any], task: dict[str, t.Any]) -
         return True
 
 
-def share_packed_modules() -> None:
-    """Let all runs of a sequence use the modules that one of them has packed, which takes a second for each."""
-    shared = Path(os.environ["TMPDIR"], "packed-modules")
-    shared.mkdir(exist_ok=True)
-    Path(constants.DEFAULT_LOCAL_TMP, "ansiballz_cache").symlink_to(shared)
-
-
 def wrap(action: t.Any, machine: str) -> None:
     folder, run = Path(os.environ["SOAK_RUN"]), action.run
     gate = json.loads((folder / "gate.json").read_text())
@@ -81,7 +73,6 @@ class CallbackModule(CallbackBase):
     CALLBACK_NAME = "soak_gate"
 
     def v2_playbook_on_start(self, _playbook: object) -> None:
-        share_packed_modules()
         find_action = TaskExecutor._get_action_handler_with_module_context
 
         def find_and_wrap(executor: t.Any, *arguments: t.Any, **keywords: t.Any) -> t.Any:
