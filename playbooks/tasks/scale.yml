@@ -11,6 +11,10 @@
 - name: Choose the first step
   ansible.builtin.import_tasks: scale_choose.yml
 
+- name: Check that the secrets are this cluster's own
+  eventstore.cluster.es_step: {run: changing_hosts.check_secrets}
+  run_once: true
+
 # After the inspection of the hosts, whose fence says which common name counts.
 - name: Check the certificates of all hosts
   ansible.builtin.import_role:
@@ -103,6 +107,22 @@
     tasks_from: remove_jobs
   when: inventory_hostname in scale_step.removed
 
+- name: Take the secrets from the hosts that have left
+  when: scale_step.removed | length > 0
+  block:
+    - name: Store the generated secrets on the hosts that stay
+      eventstore.cluster.es_step: {run: changing_hosts.keep_secrets}
+
+    - name: Remove the node's key and the generated secrets
+      ansible.builtin.include_role:
+        name: eventstore.cluster.services
+        tasks_from: remove_secrets
+      when: inventory_hostname in scale_step.removed
+
+    - name: Remove the generated secrets from the data disk
+      eventstore.cluster.es_step: {run: changing_hosts.remove_spare}
+      when: inventory_hostname in scale_step.removed
+
 - name: Close the firewall to the hosts that have left, and remove theirs
   eventstore.cluster.es_step: {run: scale.close_firewall}
   when: scale_step.is_done
@@ -113,4 +133,9 @@
 
 - name: Wait until the nodes are in sync, or say what a dry run would do
   eventstore.cluster.es_step: {run: scale.finish}
+  run_once: true
+
+- name: Say how to replace the secrets that former hosts had
+  eventstore.cluster.es_step: {run: changing_hosts.advise_rotation}
+  when: scale_step.is_done
   run_once: true

@@ -65,7 +65,7 @@ LOG_DIRECTORY = re.compile(r"kontroller(?:-retired-[\dTZ_:.-]+)?|kurrent\.ddb\.t
 _LOCAL_FILE = re.compile(r"tag\.chk|(?:eventstore|kurrent)\.sock")
 OUR_FILE = re.compile(
     rf"{NOTES}(?:backup(?:-disk)?|scavenge|sent|uploaded|drill|proof(?:-failed)?|run-[a-z]+)|{FORMER}|{MARK}|(?:backup|exchange)\.json"
-    rf"|{LAST_VERIFICATION}|{VERIFIED_FILES}|{SCAVENGED_CHUNKS}|{CHECKED_NUMBERS}"
+    rf"|{LAST_VERIFICATION}|{VERIFIED_FILES}|{SCAVENGED_CHUNKS}|{CHECKED_NUMBERS}|cluster\.secrets"
 )
 # A node copies an index that it calls corrupt to index-backup-TIME.
 _DIRECTORY = re.compile(

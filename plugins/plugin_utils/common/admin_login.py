@@ -16,6 +16,7 @@ from ...module_utils.config.settings import Found, build_settings
 from . import kept_secrets
 from .inventory_variables import Reader
 from .passwords import VARIABLE, explain_unresolved
+from .secrets_query import DENIED
 
 if t.TYPE_CHECKING:
     from ...module_utils.config.plan_types import Plan
@@ -93,8 +94,10 @@ def find_lasting(action: Action) -> AdminLogin:
 
 def find_kept(action: Action) -> AdminLogin | None:
     known = kept_secrets.survey(action)
-    if not known.text and (hosts := known.list_hosts(kept_secrets.DENIED)):
+    if not known.text and (hosts := known.list_hosts(DENIED)):
         Display().warning(f"Reading the login from {FILE} on {', '.join(hosts)} needs root. {kept_secrets.NEEDS_ROOT}")
+    elif known.is_unread:
+        Display().warning(f"If the hosts keep a login in {FILE}, it could not be read ({known.explain_silence()})")
     kept = known.secrets
     return AdminLogin(kept.user, kept.password, is_kept=True) if kept.password else None
 

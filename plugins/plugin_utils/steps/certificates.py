@@ -6,6 +6,7 @@ from __future__ import annotations
 import os
 import time
 import typing as t
+from pathlib import Path
 
 from ...module_utils.cluster.gossip import query, view
 from ...module_utils.common.errors import ConfigError
@@ -27,6 +28,7 @@ from ..common.remote import notes
 from ..common.terminal import show
 from ..config.certificate_folder import find_folder, has_key_for, make_authority
 from ..config.certificates import require_cryptography
+from ..deploy import copied_secrets
 from . import node_certificates, own_play
 from .node_certificates import RENEW_DAYS, Order
 
@@ -70,6 +72,8 @@ def create_authority(task: Task) -> StepResult | None:
     source = find_folder(task.plan, task.find_file)
     refuse_second_authority(os.path.join(source, sets.FOLDER), task.plan)
     result = make_authority(source, task.plan["cluster_name"], is_dry_run=task.is_dry_run)
+    if result["changed"] and not task.is_dry_run:
+        copied_secrets.record_addresses(Path(source), task.plan)
     for line in result["msg"].splitlines():
         show(line)
     return result

@@ -27,7 +27,7 @@ RUNTIME = '#!/bin/sh\n/sbin/ldconfig -p | grep -q libicuuc || exit 134\nexec /us
 
 
 class Operator:
-    """Has saved the manual's inventory, with a file as the server, for ``count`` hosts, and has made certificates."""
+    """Has saved the manual's inventory, with a file as the server, for ``count`` hosts."""
 
     def __init__(self, count: int, **variables: object) -> None:
         self.company, self.hosts = Company(), list(ADDRESSES)[:count]
@@ -42,7 +42,6 @@ class Operator:
         secrets = {name: f"a-long-{name}" for name in re.findall(r"{{ (vault_\w+) }}", DEPLOY + REPOSITORY)}
         self.set(eventstore_archive=package.strip(), eventstore_archive_checksum=checksum(package.strip()))
         self.set(ansible_become_password=SUDO_PASSWORD, **secrets, **variables)
-        self.play("certificates", "-e", "new_ca=true")
 
     def set(self, **variables: object) -> None:
         self.group["vars"].update(variables)

@@ -32,10 +32,7 @@ DRILLS = {
     "The controller failed during a playbook": "patch at=Install troubles=kill",
 }
 # The other drills have the defaults: TLS and generated secrets. These have 5.0, with a password in the inventory.
-WITH_MANAGERS = (
-    "lose how=root-disks",  # generated secrets are lost with the last root disk
-    "hamper how=read-only",  # the drill of a full disk takes the same path with TLS
-)
+WITH_MANAGERS = ("hamper how=read-only",)  # the drill of a full disk takes the same path with TLS
 
 
 def test_each_row_of_the_guide_has_its_drill() -> None:

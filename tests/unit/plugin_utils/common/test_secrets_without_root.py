@@ -27,7 +27,7 @@ def test_the_next_play_asks_again(kind: str, monkeypatch: pytest.MonkeyPatch) ->
     monkeypatch.setattr(kept_secrets, "_open_memory", lambda *_given: contextlib.nullcontext(known))
     monkeypatch.setattr(kept_secrets, "_ask_hosts", ask)
     monkeypatch.setattr(ansible_internals, "identify_play", Mock(side_effect=["first", "first", "second", "third"]))
-    action: t.Any = Mock()
+    action: t.Any = Mock(plan=None)
     assert [kept_secrets.read(action) for _task in range(4)] == [Secrets(), Secrets(), KEPT, KEPT]
 
 

@@ -5,18 +5,29 @@ from __future__ import annotations
 
 import contextlib
 import typing as t
+from dataclasses import replace
+from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.cluster_secrets import Secrets
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import cluster_secrets
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.cluster_secrets import COPY, Secrets
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import admin_login, kept_authority, kept_secrets
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import first_passwords, new_secrets
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import (
+    copied_secrets,
+    first_passwords,
+    new_secrets,
+)
 from tests.unit.plugin_utils.deploy.test_first_passwords import FULL, make_action
 
 FIRST_PASSWORDS = {"first_admin_password", "first_ops_password"}
 LOGIN, CA = {"user", "password"}, {"ca_certificate", "ca_key"}
 ADMIN, OPS = "EVENTSTORE_DEFAULT_ADMIN_PASSWORD", "EVENTSTORE_DEFAULT_OPS_PASSWORD"
+STORED = Path(__file__).parents[2] / "promises/stored"
+KEPT = Secrets("admin", "generated", ca_key="key", cluster="orders")
+OWN, ELSEWHERE = ["planned"], ["198.51.100.1", "127.0.0.1"]
+OURS = {"is_ours": True}
 
 
 @pytest.fixture(autouse=True)
@@ -27,6 +38,14 @@ def known(monkeypatch: pytest.MonkeyPatch) -> kept_secrets.SecretsSurvey:
     monkeypatch.setattr(kept_secrets, "_open_memory", lambda *_given: contextlib.nullcontext(made))
     monkeypatch.setattr(kept_authority, "find_own_folder", lambda *_given: None)
     return made
+
+
+@pytest.fixture(autouse=True)
+def present(monkeypatch: pytest.MonkeyPatch) -> list[str]:
+    """Return the addresses that the hosts have now."""
+    addresses: list[str] = []
+    monkeypatch.setattr(copied_secrets.host_calls, "call_on", lambda *_given: addresses)
+    return addresses
 
 
 def generate(**given: t.Any) -> t.Any:
@@ -72,12 +91,79 @@ def test_a_new_cluster_does_not_take_the_secrets_that_another_one_has_left(known
     assert "mv /etc/eventstore/cluster.secrets " in refusal.value.text
 
 
-def test_a_renamed_cluster_keeps_its_secrets(known: t.Any) -> None:
-    generate()
-    before, action = known.text, make_action(FULL, password="")
-    action.plan["cluster_name"] = "renamed"
+def deploy_existing(known: t.Any, names: list[str], cluster: str = "orders", **given: t.Any) -> None:
+    """Deploy hosts that have the secrets of orders, and certificates with these names. OWN stands for the planned."""
+    action = make_action(FULL, password="", **given)
+    planned = [machine["int_ip"] for machine in action.plan["hosts"].values()]
+    known.hosts, known.kinds = ["es1"], {"es1": kept_secrets.FOUND}
+    known.text, known.names = known.text or KEPT.format(), planned if names == OWN else names
+    action.plan["cluster_name"] = cluster
     new_secrets.generate(action, starts=True)
-    assert known.text == before
+
+
+def test_a_renamed_cluster_keeps_its_secrets_under_the_new_name(known: t.Any) -> None:
+    deploy_existing(known, OWN, "renamed")
+    assert known.secrets == replace(KEPT, cluster="renamed", serial=1)
+
+
+@pytest.mark.parametrize(
+    ("names", "cluster", "cure"),
+    [
+        (ELSEWHERE, "staging", "rotate_secrets`"),
+        (ELSEWHERE, "orders", "rotate_copy=orders"),
+        ([], "staging", "keep_secrets=staging"),
+    ],
+)
+def test_a_copy_is_refused_until_it_is_cured_or_confirmed(known: t.Any, names: t.Any, cluster: str, cure: str) -> None:
+    with pytest.raises(TaskFailure, match=f"other-cluster: .*{cure}"):
+        deploy_existing(known, names, cluster)
+    assert known.secrets == KEPT
+    deploy_existing(known, names, cluster, variables={"keep_secrets": cluster})
+    known.text = replace(KEPT, cluster=cluster, pending=COPY).format()
+    deploy_existing(known, names, cluster)
+
+
+def test_a_node_that_moves_to_another_address_of_its_host_is_no_copy(known: t.Any, present: list[str]) -> None:
+    present += ELSEWHERE
+    deploy_existing(known, ELSEWHERE)
+    assert known.secrets == KEPT
+
+
+def test_a_ca_of_the_controller_serves_only_the_hosts_of_its_cluster(
+    known: t.Any, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(kept_authority, "find_created_folder", lambda *_given: tmp_path)
+    (tmp_path / "ca").mkdir()
+    action, record = make_action(), tmp_path / "ca/addresses"
+    action.is_dry_run = False
+    planned = sorted(machine["int_ip"] for machine in action.plan["hosts"].values())
+    for _run in range(2):
+        copied_secrets.check_found_authority(action)
+        assert record.read_text().split() == planned
+    record.write_text((STORED / "4.0.0/authority/addresses").read_text())
+    for number, machine in enumerate(action.plan["hosts"].values(), start=1):
+        machine["int_ip"] = f"192.0.2.{number}"
+    with pytest.raises(TaskFailure, match=r"belongs to the cluster at 192\.168\.1\.11, 192\.168\.1\.12"):
+        new_secrets.generate(action, starts=True)
+    known.names = ["192.0.2.1"]  # its hosts were replaced one by one
+    copied_secrets.check_found_authority(action)
+
+
+@pytest.mark.parametrize(
+    ("silent", "deployed", "pending"), [("", [], cluster_secrets.LOGIN), ("es3", [], ""), ("", [OURS], "")]
+)
+def test_only_a_cluster_that_has_lost_all_root_disks_gets_new_secrets(
+    known: t.Any, silent: str, deployed: t.Any, pending: str
+) -> None:
+    action = make_action(FULL, password="", version="24.10.4")
+    known.hosts = list(action.plan["hosts"])
+    known.kinds = {host: kept_secrets.SILENT if host == silent else kept_secrets.ABSENT for host in known.hosts}
+    for host in known.hosts:
+        look = action.preflight_results.setdefault(host, {})
+        look["deployed"] = {"nodes": deployed if host == "es1" else []}
+    new_secrets.generate(action, starts=True)
+    kept = known.secrets
+    assert (kept.pending, bool(kept.password), bool(kept.ca_key)) == (pending, bool(pending), bool(pending))
 
 
 @pytest.mark.parametrize(
@@ -132,9 +218,17 @@ def test_up_to_5_backups_leave_the_hosts_only_with_a_password_in_the_inventory(
     new_secrets.require_password_for_backups(action)
 
 
-@pytest.mark.parametrize(("config", "is_moved"), [("/former/database.yaml", True), ("/former/other.conf", False)])
+@pytest.mark.parametrize(
+    ("config", "options", "is_moved"),
+    [
+        ("/former/database.yaml", None, True),
+        ("/former/other.conf", None, False),
+        ("/own/other.conf", {"CertificateFile": "/former/certs/node.crt"}, True),
+        ("/own/other.conf", {"CertificateFile": "/etc/eventstore/certs/node.crt"}, False),
+    ],
+)
 def test_the_secrets_follow_the_configuration_to_another_directory(
-    known: t.Any, config: str, is_moved: bool, monkeypatch: pytest.MonkeyPatch
+    known: t.Any, config: str, options: t.Any, is_moved: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     kept = Secrets("admin", "generated")
 
@@ -145,6 +239,6 @@ def test_the_secrets_follow_the_configuration_to_another_directory(
 
     monkeypatch.setattr(kept_secrets, "_ask_hosts", ask)
     known.hosts = ["es1", "es2", "es3"]
-    look: t.Any = {"deployed": {"nodes": [{"is_ours": True, "config": config}]}}
+    look: t.Any = {"deployed": {"nodes": [{"is_ours": True, "config": config, "options": options}]}}
     new_secrets.follow_directory(make_action(FULL, password=""), look)
     assert known.secrets == (kept if is_moved else Secrets())
