@@ -1804,8 +1804,8 @@ codes:
     severity: [preflight]
     meaning: >-
       A service that this collection has installed under another name uses a configuration file or a data directory of
-      the plan, or a host of a new cluster has the file `cluster.secrets` of another one. Usually the inventory is a
-      copy that still has the hosts of another cluster.
+      the plan. Or the file `cluster.secrets` of the hosts, or the CA in `certificates`, belongs to another cluster.
+      Usually the inventory or a host is a copy.
 
   other-data:
     severity: [refusal]
