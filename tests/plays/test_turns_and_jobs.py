@@ -60,7 +60,7 @@ def test_one_host_works_at_a_time_and_one_that_has_become_the_leader_waits(run: 
 @pytest.mark.parametrize("result", [FAILED, UNREACHABLE], ids=["failed", "unreachable"])
 def test_no_turn_follows_one_that_has_not_ended_well(run: Run, result: object) -> None:
     status, journal = run(BEGIN, assign(*HOSTS), TURNS, results={"start b": result})
-    assert (status != 0, journal) == (True, list_work("b"))
+    assert (status, journal) == (2, list_work("b"))  # 4 would be Ansible's own end, without the rescue
 
 
 def test_the_turns_of_one_playbook_are_not_those_of_the_next(run: Run) -> None:
@@ -85,3 +85,14 @@ def test_no_step_of_a_job_follows_one_that_has_not_ended_well_on_some_host(run: 
     job = make_job({"step": "copy", "hosts": ["b"]}, {"step": "start", "hosts": HOSTS})
     status, journal = run(make_play(job, any_errors_fatal=True), results={"copy b": result})
     assert (status != 0, journal) == (True, ["decide a", "copy b"])
+
+
+def test_a_job_goes_on_without_a_host_that_a_guarded_step_cannot_reach(run: Run) -> None:
+    job = make_job({"step": "copy", "hosts": ["b"], "is_guarded": True}, {"step": "start", "hosts": ["c"]})
+    play = make_play(job, any_errors_fatal=True)
+    assert run(play, results={"copy b": UNREACHABLE}) == (0, ["decide a", "copy b", "start c"])
+
+
+def test_a_failure_of_a_guarded_step_still_ends_the_job(run: Run) -> None:
+    job = make_job({"step": "copy", "hosts": ["b"], "is_guarded": True}, {"step": "start", "hosts": ["c"]})
+    assert run(make_play(job, any_errors_fatal=True), results={"copy b": FAILED}) == (2, ["decide a", "copy b"])

@@ -127,6 +127,13 @@ def list_arguments(variables: t.Mapping[str, str]) -> list[str]:
     return words
 
 
+def join_module_arguments(arguments: t.Mapping[str, str]) -> str:
+    """Return the value of the option -a of ansible, from which a module reads these arguments unchanged."""
+    if any(map(_NEEDS_JSON.search, arguments.values())):
+        return json.dumps(dict(arguments)).replace("`", "\\u0060")
+    return " ".join(f"{name}={value}" for name, value in arguments.items())
+
+
 def _keep_as_text(text: str) -> object:
     return {"__ansible_unsafe": text} if _TEMPLATE.search(text) else text
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import os
 import re
+import shlex
 import typing as t
 
 import yaml
@@ -102,8 +103,8 @@ def report(task: Task) -> None:
         what = "what" if _is_unmanaged(task, found) else "that nothing"
         show(f"The inventory is in {output.path}. Read its first lines, then check {what} would change:")
         playbook = "take_over" if is_foreign else "site"
-        command = f"ansible-playbook eventstore.cluster.{playbook} -i {output.path} --check --diff"
-        show(" ".join([command, *list_arguments(group)]))
+        command = ["ansible-playbook", f"eventstore.cluster.{playbook}", "-i", str(output.path), "--check", "--diff"]
+        show(shlex.join([*command, *list_arguments(group)]))
     for host, each in found.items():
         if each["without_systemd"]:
             show(f"{host}: {each['without_systemd']}.")

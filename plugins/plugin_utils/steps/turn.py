@@ -15,6 +15,7 @@ from ..common.action import TaskFailure
 from ..common.modules import require_success
 from ..common.refusals import describe_failure
 from ..common.remote import notes
+from ..common.terminal import show
 from ..deploy.hooks import read_settings
 from ..service import schedule
 from ..service.schedule import Stage, Turn
@@ -81,7 +82,15 @@ def decide(task: Task) -> Decision:
         return _NOT_NOW
     schedule.advance(task.host, Stage.BEGUN)
     has_hooks = turn.runs_hooks and bool(read_settings(task).keys() - {"patch"})
+    if has_hooks and turn.done and read_settings(task).get("after") and not task.is_dry_run:
+        _announce_hooks(task)
     return {"is_now": True, "has_hooks": has_hooks, "services": list(turn.services)}
+
+
+def _announce_hooks(task: Task) -> None:
+    """Say in advance what a summary would. Ansible ends the run at once if a hook's own task finds no host."""
+    done = ", ".join(_list_finished(task)) or "none"
+    task.say(f"its turn begins (done so far: {done}). It may be drained until its 'after' hooks have finished")
 
 
 def begin(task: Task) -> StepResult:
@@ -139,23 +148,41 @@ def pass_on(task: Task) -> StepResult:
 
 def fail(task: Task) -> StepResult:
     """End the playbook after a failed turn, with the state of the cluster and the hosts that are done."""
-    turn = schedule.find_turn(task.host)
+    turn, lines = schedule.find_turn(task.host), _describe_hooks(task)
     if not (turn and turn.done):
+        for line in lines:
+            show(line)
         return pass_on(task)
     failure = _read_failure(task)
-    left = f"The 'after' hooks have NOT finished on {task.host}. The next run of this playbook begins with them."
     ending = summary.Ending(
         done=turn.done,
-        lines=[left] if hooks.list_unfinished([task.host]) else [],
+        lines=lines,
         failure=f"{task.host} has failed" + (f" at the task '{failure.task}'" if failure.task else ""),
     )
-    finished = [host for host in task.variables["ansible_play_hosts_all"] if _is_done(host, failed=task.host)]
+    finished = _list_finished(task)
     return summary.fail_turn(task, ending, finished=finished, is_restart=turn.is_restart, cause=failure.error)
 
 
-def _is_done(host: str, *, failed: str) -> bool:
+def _describe_hooks(task: Task) -> list[str]:
+    """Say whether the operator's hooks have left this host out of service; nothing if it has none."""
+    host = task.host
+    if hooks.list_unfinished([host]):
+        left = f"The 'after' hooks have NOT finished on {host}, so it may still be drained"
+        return [f"{left}. The next run of this playbook begins with them."]
+    if not read_settings(task).get("before"):
+        return []
+    if hooks.list_cut_short([host]):
+        return [f"The 'before' hooks have begun on {host}, so it may still be drained. It has no 'after' hooks."]
+    return [f"No hook has left {host} drained."]
+
+
+def _list_finished(task: Task) -> list[str]:
+    return [host for host in task.variables["ansible_play_hosts_all"] if _is_done(host, current=task.host)]
+
+
+def _is_done(host: str, *, current: str) -> bool:
     turn, stage = schedule.find_turn(host), schedule.find_stage(host)
-    if host == failed:
+    if host == current:
         return stage is Stage.WORKED
     return stage in (Stage.BEGUN, Stage.WORKED) or bool(turn and turn.is_restart and not turn.is_needed)
 

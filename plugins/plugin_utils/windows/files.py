@@ -178,7 +178,7 @@ def _warn_of_access(task: Task, path: str) -> None:
     if not acl.is_for_local_service(sddl):
         task.warn(
             f"{path}: NT AUTHORITY\\LOCAL SERVICE, the default account of the manager, seems to have no permission to "
-            f'read it ({sddl}). Grant it: icacls {ntpath.dirname(path)} /grant "*{acl.LOCAL_SERVICE}:(OI)(CI)R"'
+            f'read it ({sddl}). Grant it: icacls "{ntpath.dirname(path)}" /grant "*{acl.LOCAL_SERVICE}:(OI)(CI)R"'
         )
 
 

@@ -8,6 +8,8 @@
 # services_decides and services_fails can name steps of the playbook that add to turn.decide and turn.fail.
 # The quorum does not depend on this file: es_service checks each stop.
 - name: Take the turn of this host
+  vars:
+    __services_is_turn: true # a step then fails if the host is unreachable, so that the rescue runs
   block:
     - name: Decide whether this host takes its turn now
       eventstore.cluster.es_step:

@@ -26,6 +26,7 @@
   rescue:
     - name: Record the failure for the next run, and collect a support bundle
       eventstore.cluster.es_step: {run: turn.keep_evidence}
+      ignore_unreachable: true # the first error is the one to report
 
     - name: Pass the failure on
       eventstore.cluster.es_step: {run: turn.pass_on}

@@ -12,6 +12,7 @@ import os
 import pwd
 import re
 import resource
+import shlex
 import typing as t
 from pathlib import Path
 
@@ -141,8 +142,8 @@ def _check_home(machine: InspectedMachine) -> Problems:
         yield Problem(
             "no-home",
             f"the home of {name}, {home}, is not writable by its services, and .NET keeps the database lock there",
-            f"sudo usermod --home {choose_account_home(machine)} {name}; while processes of {name} run, "
-            "change its line with sudo vipw",
+            f"sudo usermod --home {shlex.quote(choose_account_home(machine))} {name}; while processes of {name} "
+            "run, change its line with sudo vipw",
         )
 
 

@@ -20,6 +20,7 @@ from ...config.state_types import HostStates
 from ...database.identity import index_seen_nodes
 from ...database.lineage import History, find_last_promotion
 from ..fence.record import find_fence
+from ..fence.replaced import list_banned
 from ..plan.clients import format_connection, list_offers
 from .sites import OLD_SITE
 
@@ -48,7 +49,7 @@ class FormerHost(t.NamedTuple):
 def has_any(plan: Plan, looks: HostStates) -> bool:
     """Tell whether a host leaves, or the cluster has a ban or a fence."""
     is_leaving = any(machine.get("leaving") for machine in plan["hosts"].values())
-    return is_leaving or bool(_list_banned(looks) or find_fence(looks))
+    return is_leaving or bool(list_banned(looks) or find_fence(looks))
 
 
 def list_former_hosts(plan: Plan, looks: HostStates, leaving: t.Sequence[PlannedEndpoint]) -> list[FormerHost]:
@@ -56,7 +57,7 @@ def list_former_hosts(plan: Plan, looks: HostStates, leaving: t.Sequence[Planned
     planned = {_parse(endpoint["address"]) for endpoint in plan["endpoints"]}
     fence = find_fence(looks)
     ports = sorted({*(endpoint.port for endpoint in planned), *(fence["former_ports"] if fence else ())})
-    banned = _list_banned(looks)
+    banned = set(list_banned(looks))
     reasons: dict[str, Reason] = {}
     addresses: dict[str, list[Endpoint]] = {}
     for host, ips in fence["against"].items() if fence else ():
@@ -76,10 +77,6 @@ def list_former_hosts(plan: Plan, looks: HostStates, leaving: t.Sequence[Planned
         if unplanned := [address for address in dict.fromkeys(found) if address not in planned]:
             hosts.append(FormerHost(name, reasons[name], unplanned))
     return hosts
-
-
-def _list_banned(looks: HostStates) -> set[str]:
-    return {address for look in looks.values() for address in look.get("deployed", {}).get("shut_out", ())}
 
 
 def _parse(address: str) -> Endpoint:

@@ -10,6 +10,7 @@ not mounted and an emptied directory are one case. Who may start it empty, and o
 from __future__ import annotations
 
 import os
+import shlex
 import typing as t
 from pathlib import Path
 
@@ -147,7 +148,7 @@ def _report_left_behind(node: Place, here: Data | None, there: Data) -> Problem:
         now = f"{node.option} is {node.db} now, which has {_describe_other(here, there)}"
         what = (
             "stop the node, move them yourself "
-            f"(mv {there.directory} {node.db}) and run the task again; or set "
+            f"(mv {shlex.quote(str(there.directory))} {shlex.quote(str(node.db))}) and run the task again; or set "
             f"{node.option} back to {there.directory} where you changed it (eventstore_data_dir, eventstore_nodes, "
             "eventstore_database_options or eventstore_environment)"
         )

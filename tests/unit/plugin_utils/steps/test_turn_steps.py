@@ -188,3 +188,32 @@ def test_the_error_of_a_task_with_no_log_is_not_kept(monkeypatch: pytest.MonkeyP
     assign("es1")
     hidden = {**DRAIN, "ansible_failed_task": {"name": "Drain", "no_log": True}}
     assert "balancer" not in fail(monkeypatch, "es1", hidden)[1]["cause"]
+
+
+@pytest.mark.parametrize(
+    ("found", "said"),
+    [
+        (hooks.Hooks(is_open=True, is_unfinished=True), "NOT finished on es1, so it may still be drained"),
+        (hooks.Hooks(is_open=True), "have begun on es1, so it may still be drained"),
+        (hooks.Hooks(), "No hook has left es1 drained"),
+    ],
+)
+def test_a_failure_says_whether_the_host_is_drained(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], found: hooks.Hooks, said: str
+) -> None:
+    variables = {**DRAIN, "eventstore_turn": {"before": ["drain.yml"]}}
+    assign("es1")
+    turn.decide(make())
+    hooks._keep(make(), found)
+    assert said in fail(monkeypatch, "es1", variables)[0].lines[0]
+    turn.begin(make())  # as in scale, which has no summary
+    assert turn.fail(make(**t.cast("t.Any", variables)))["failed"]
+    assert said in " ".join(capsys.readouterr().out.split())
+
+
+def test_a_turn_with_hooks_first_names_the_hosts_that_are_done(capsys: pytest.CaptureFixture[str]) -> None:
+    assign("es1", "es2", spares_leader=False)
+    turn.decide(make("es1"))
+    assert capsys.readouterr().out == ""
+    turn.decide(make("es2", eventstore_turn={"after": ["undrain.yml"]}))
+    assert "es2: its turn begins (done so far: es1)" in capsys.readouterr().out

@@ -289,7 +289,7 @@ def test_a_file_that_the_service_may_not_read_is_told_with_what_to_type(sddl: st
     with Scripted(*steps, said(script.query_permissions(P), f"SDDL:{sddl}")) as there:
         task = files.Task(there, {"backup": False})
         files.replace(task, [desired(P, "a: 1\n")])
-    told = 'icacls c:\\EventStore-Config /grant "*S-1-5-19:(OI)(CI)R"'
+    told = 'icacls "c:\\EventStore-Config" /grant "*S-1-5-19:(OI)(CI)R"'
     assert [told in warning for warning in task.warnings] == [True] * warnings
 
 

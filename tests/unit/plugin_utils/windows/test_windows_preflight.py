@@ -359,7 +359,7 @@ ADVISED = "O:BAG:DUD:PAI(A;OICI;FA;;;BA)(A;OICI;FA;;;SY)(A;OICI;0x1200a9;;;LS)"
 def test_what_the_services_account_could_replace_is_noted(sddl: str, is_told: bool) -> None:
     answers = [said(script.query_permissions(TRUSTED[0]), f"SDDL:{sddl}"), missing(TRUSTED[1])]
     notes = look(planned(), permissions=answers)["notes"]
-    assert ["icacls c:\\EventStore /inheritance:r" in note for note in notes] == [True] * is_told
+    assert ['icacls "c:\\EventStore" /inheritance:r' in note for note in notes] == [True] * is_told
 
 
 @pytest.mark.parametrize(

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
+import shlex
 import typing as t
 from pathlib import Path
 
@@ -81,7 +82,8 @@ class StoredReader:
                 f"{self.log.name} needs {len(archived):,} files that are in an archive storage class. {error.problem}",
                 where=error.where,
                 hint=f"{stored_logs.UNCHANGED}. Retrieve all archived objects below that path, in S3 with "
-                f"`rclone backend restore {error.where} -o priority=Standard -o lifetime=7`, and try again",
+                f"`rclone backend restore {shlex.quote(error.where)} -o priority=Standard -o lifetime=7`, "
+                "and try again",
                 codes=[STORAGE],
             ) from None
 
