@@ -50,4 +50,4 @@ def run_step(task: Task, step: t.Callable[[], Result]) -> Result:
 
 def _is_own_keyword(keywords: t.Any) -> bool:
     """Tell whether ignore_unreachable is set in a file of the collection, and not inherited from an operator's."""
-    return is_ours(keywords) and "ignore_unreachable" in keywords.get_ds()
+    return is_ours(keywords) and (is_ours(keywords.get_play()) or "ignore_unreachable" in keywords.get_ds())
