@@ -9,7 +9,7 @@ import typing as t
 
 from ..module_utils.host.coordination import ModuleFailed
 from ..plugin_utils import steps
-from ..plugin_utils.common import used_files
+from ..plugin_utils.common import unreachable, used_files
 from ..plugin_utils.common.action import Result, Spec
 from ..plugin_utils.common.step import StepResult, Task
 
@@ -34,6 +34,9 @@ class ActionModule(Task):
     """Checks the task's other options against the step's signature."""
 
     def act(self) -> Result:
+        return unreachable.run_step(self, self._call_step)
+
+    def _call_step(self) -> Result:
         given = dict(self._task.args)
         step = find_step(given.pop("run"))
         used_files.note(step.__module__)
