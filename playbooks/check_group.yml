@@ -5,7 +5,7 @@
 # It connects to machines only if some are declared lost (-e lost=<hosts>), or if the playbook needs all of them.
 # check_probes_later: unless hosts are declared lost, the playbook finds out by itself whether all answer.
 - name: Check the plan of {{ eventstore_inventory_group | default('eventstore') }}
-  hosts: "{{ eventstore_inventory_group | default('eventstore') }},all,localhost"
+  hosts: "{{ (eventstore_inventory_group | default('eventstore') ~ ',all,localhost') | eventstore.cluster.es_hosts({}) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   vars:

@@ -5,10 +5,13 @@ from __future__ import annotations
 
 import typing as t
 
+from jinja2 import pass_context
+
 from ..module_utils.cluster.gossip.types import get_gossip
 from ..module_utils.deploy.plan.lost import list_lost
 from ..module_utils.deploy.plan.waits import list_late_nodes
 from ..plugin_utils.common.remote.logins import read_all_hosts
+from ..plugin_utils.deploy import agenda
 from ..plugin_utils.service import schedule
 
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
@@ -19,6 +22,7 @@ version_added: 3.0.0
 short_description: Internal - Choose and order the hosts of a play
 description:
   - Makes the C(hosts) of a play from the name of a group, without the hosts that the operator has declared lost.
+  - A play gets no hosts if playbook C(apply) has imported it, and its playbook is not due.
   - Private to this collection. It may change in any release.
 positional: _input, hostvars
 options:
@@ -58,6 +62,15 @@ def es_hosts(group: str, hostvars: HostVars, *, for_turns: bool = False) -> list
     return [*_list_before_leader(members, hostvars), group, *(f"!{host}" for host in lost)]
 
 
+@pass_context
+def _choose_if_due(context: t.Any, group: str, hostvars: HostVars, *, for_turns: bool = False) -> list[str]:
+    """Do as ``es_hosts``, unless playbook apply skips the play. Nothing else skips one so cheaply."""
+    part = agenda.find_part(context)
+    if part and agenda.is_skipped(part, is_planning="check_playbook" in context):
+        return ["!all"]
+    return es_hosts(group, hostvars, for_turns=for_turns)
+
+
 def _find_variable(hostvars: HostVars, name: str) -> t.Any:
     return next(filter(None, (variables.get(name) for _host, variables in read_all_hosts(hostvars))), {})
 
@@ -77,4 +90,4 @@ class FilterModule:
     """The collection's filter es_hosts."""
 
     def filters(self) -> dict[str, t.Callable[..., t.Any]]:
-        return {"es_hosts": es_hosts}
+        return {"es_hosts": _choose_if_due}

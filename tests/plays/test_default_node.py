@@ -105,6 +105,16 @@ def test_users_and_definitions_are_created(site: Cluster) -> None:
     assert site.ask(HOST, "/subscriptions/orders/billing/info")[0] == 200
 
 
+def test_apply_creates_the_user_and_the_subscription_of_a_merge(site: Cluster) -> None:
+    merge = {
+        "eventstore_users": [*site.variables["eventstore_users"], {"name": "mail", "password": "of-mail"}],
+        "eventstore_subscriptions": [{"stream": "orders", "group": "mail"}],
+    }
+    assert "after site, definitions" in site.rehearse("apply", "-e", json.dumps(merge))
+    assert site.ask(HOST, "/users/$current", login="mail:of-mail")[0] == 200
+    assert site.ask(HOST, "/subscriptions/orders/mail", "-X", "DELETE")[0] == 200
+
+
 def test_parked_messages_are_replayed(site: Cluster) -> None:
     def describe_group(**state: object) -> t.Any:
         return json.loads(site.ask(HOST, "/lab/subscriptions/invoices/mail", "-X", "PUT", "-d", json.dumps(state))[1])

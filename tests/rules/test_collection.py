@@ -120,8 +120,11 @@ def test_no_playbook_ends_well_without_a_machine(playbook: Path) -> None:
     """The first play fails where the group of the others has no machine; those after it have no other group."""
     first, *plays = yaml.load(playbook.read_text(encoding="utf-8"), yaml.CSafeLoader)
     group = "{{ eventstore_inventory_group | default('eventstore') }}"
+    if_due = " | eventstore.cluster.es_hosts({})"  # playbook apply leaves out what is not due
     if playbook.stem in ("check_group", "status"):  # status is one play, to be short
-        assert (first["hosts"], plays) == (f"{group},all,localhost", [])
+        everybody = (f"{group},all,localhost", f"{{{{ ({group[3:-3]} ~ ',all,localhost'){if_due} }}}}")
+        assert first["hosts"] in everybody
+        assert not plays
         assert first["name"].endswith(group)
         return
     if playbook.stem == "take_turns":  # it has no hosts of its own
@@ -134,7 +137,7 @@ def test_no_playbook_ends_well_without_a_machine(playbook: Path) -> None:
         assert [play["vars"]["__migrate_group"] for play in plays] == [group]
         return
     without_lost = " | eventstore.cluster.es_hosts(hostvars | default({}))"
-    hosts = [play["hosts"].replace(without_lost, "") for play in plays if "hosts" in play]
+    hosts = [play["hosts"].replace(without_lost, "").replace(if_due, "") for play in plays if "hosts" in play]
     assert hosts[0] == group
     made = {"recover_first", "recover_last", "take_over_turns"}
     assert set(hosts) <= {group, *made}

@@ -8,7 +8,7 @@ import typing as t
 from ...module_utils.cluster.admin import backlogs
 from ...module_utils.cluster.admin.nodes import ClusterPoller
 from ...module_utils.common import server_traits
-from ...module_utils.common.errors import EventStoreError
+from ...module_utils.common.errors import EventStoreError, ServiceError
 from ..common.playbook_options import read_given
 from ..common.terminal import show
 from ..service.switchover import Operator
@@ -40,6 +40,20 @@ def protect_cluster(task: Task, cluster: Cluster, stopping: t.Container[str]) ->
     wait_s = read_given(task.variables, task._templar).read("stop_wait")
     for warning in operator.protect_subscriptions(seen, trust, wait_s):
         task.warn(warning)
+
+
+def has_backlog(task: Task) -> bool:
+    """Tell without waiting whether an election would now make a group skip events."""
+    cluster = task.plan["cluster"]
+    trust = task.load_trust(cluster["tls"])
+    seen = ClusterPoller(cluster["endpoints"], cluster["cluster_size"], trust)()
+    groups = Operator(task.variables, task._templar, task.login).find_groups(seen, trust)
+    try:
+        if groups:
+            backlogs.await_backlogs(groups, allowed=(), wait_s=0)
+    except ServiceError:
+        return True
+    return False
 
 
 def warn_of_restore(task: Task) -> None:

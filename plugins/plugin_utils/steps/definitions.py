@@ -48,8 +48,7 @@ def apply(task: Task) -> StepResult:
     wanted_users = users.read(given["users"], login.user)
     has_acl = any((given["default_acl"] or {}).values())
     wanted: list[Definition] = [streams.DefaultAcl(given["default_acl"])] if has_acl else []
-    wanted += read_projections(task, given["projections"], given["reset"])
-    wanted += map(streams.Subscription, given["subscriptions"])
+    wanted += _read_entries(task, given)
     if not wanted_users and not wanted:
         return {"changes": []}
     context = task.load_trust(cluster["tls"])
@@ -60,6 +59,18 @@ def apply(task: Task) -> StepResult:
     )
     notes.keep(CHANGES, done["changes"])
     return done
+
+
+def has_entries(task: Task) -> bool:
+    """Tell whether the inventory has projections or subscriptions, or refuse wrong ones. It asks no node."""
+    if not any(Reader.of(task).read_if_defined(f"eventstore_{name}") for name in ("projections", "subscriptions")):
+        return False
+    return bool(_read_entries(task, _read_variables(task, task.login.password)))
+
+
+def _read_entries(task: Task, given: Arguments) -> list[Definition]:
+    projections = read_projections(task, given["projections"], given["reset"])
+    return [*projections, *map(streams.Subscription, given["subscriptions"])]
 
 
 def show(task: Task) -> StepResult:

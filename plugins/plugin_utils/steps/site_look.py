@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The inspection of a Linux host in playbook site and the role deploy, which saves their later steps two calls.
 
-Both inspect the host anew before each deployment. Other roles and playbooks may not, so they ignore these notes.
+Both inspect the host anew before each deployment, or playbook apply has just done so. Other roles and playbooks may
+not, so they ignore these notes.
 """
 
 from __future__ import annotations
@@ -23,8 +24,8 @@ if t.TYPE_CHECKING:
     from ...module_utils.deploy.software.host_updates import Protection
     from ..common.step import Task
 
-_CERTIFICATE: Notes[Examination | None] = Notes("certificate before site")
-_PROTECTION: Notes[Protection | None] = Notes("protection before site")
+_CERTIFICATE: Notes[Examination | None] = Notes("certificate before site", lasts_for_playbook=True)
+_PROTECTION: Notes[Protection | None] = Notes("protection before site", lasts_for_playbook=True)
 
 
 def inspect(task: Task, machine: InspectedMachine) -> HostState:

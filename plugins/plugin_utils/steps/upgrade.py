@@ -125,7 +125,8 @@ def write_note(task: Task) -> StepResult | None:
     run = UpgradeRun(task)
     if run.review.note is None or not run.hop or run.goes_back:
         return None
-    return {"changed": upgrade_run.replace_note(task, format_note(run.review.note))}
+    note = run.review.note._replace(is_paused=run.pauses)
+    return {"changed": upgrade_run.replace_note(task, format_note(note))}
 
 
 def find_leader(task: Task) -> StepResult:

@@ -157,11 +157,13 @@ class UpgradeRun:
         return Upgrade(self.plan, self.connect(), note, pause=self.pauses, ignored=ignored, stopped=stopped)
 
     def make_rollback(self, note: HostNote) -> Rollback:
+        """The inventory cannot accept a rollback: a reverted merge brings back the upgrade_accept of its version."""
+        is_typed = "upgrade_accept" in self.given.passed
         return Rollback(
             self.plan,
             self.connect(),
             note,
-            is_accepted=self.given.read("upgrade_accept") == note.old,
+            is_accepted=is_typed and self.given.read("upgrade_accept") == note.old,
             is_dry_run=self.task.is_dry_run,
             accepts_outage=self.given.read("stop_cluster") == self.plan["cluster_name"],
         )

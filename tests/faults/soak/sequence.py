@@ -20,6 +20,7 @@ from tests.faults.soak.steps import MACHINES, Step, parse
 
 PERFORMERS: dict[str, t.Callable[[Cluster, Step], None]] = {
     "site": services.change_option,
+    "apply": services.merge_option,
     "rolling_restart": services.restart,
     "stop": services.stop_and_start,
     "patch": services.patch,

@@ -11,7 +11,7 @@ from tests.faults.soak.clients import DOWN
 from tests.faults.soak.cluster import NAME, VERSIONS, WORK, Cluster
 from tests.faults.soak.hosts import Host, install
 from tests.faults.soak.invariants import Broken, Finding
-from tests.faults.soak.operating import Work, carry_out
+from tests.faults.soak.operating import Work, carry_out, check_success
 from tests.faults.soak.steps import MACHINES, Step
 from tests.faults.soak.troubles import restart_machines
 
@@ -31,7 +31,8 @@ def start(cluster: Cluster, *arguments: str, playbook: str = "start", step: Step
     carry_out(cluster, Work(playbook, arguments, runs), step)
 
 
-def change_option(cluster: Cluster, step: Step) -> None:
+def _edit_option(cluster: Cluster) -> t.Callable[[str], bool]:
+    """Change an option in the inventory, and return what tells whether a machine has it in its file."""
     seconds = 100 + next(cluster.numbers)
     options = {**cluster.variables.get("eventstore_database_options", {}), "StatsPeriodSec": seconds}
     cluster.variables["eventstore_database_options"] = options
@@ -41,16 +42,33 @@ def change_option(cluster: Cluster, step: Step) -> None:
             f"StatsPeriodSec: {seconds}" in cluster.hosts[machine].locate("/etc/eventstore/database.yaml").read_text()
         )
 
-    carry_out(cluster, Work("site", (), is_written), step)
-    restart(cluster, None, ())
+    return is_written
 
 
-def restart(cluster: Cluster, step: Step | None, arguments: tuple[str, ...] = ("-e", f"rolling_all={NAME}")) -> None:
+def _note_processes(cluster: Cluster) -> t.Callable[[str], bool]:
+    """Return what tells whether the node of a machine has been restarted since."""
+
     def identify(machine: str) -> tuple[str, str]:
         return cluster.hosts[machine].read_boot_id(), cluster.hosts[machine].find_node()
 
     before = {machine: identify(machine) for machine in MACHINES}
-    carry_out(cluster, Work("rolling_restart", arguments, lambda machine: identify(machine) != before[machine]), step)
+    return lambda machine: identify(machine) != before[machine]
+
+
+def change_option(cluster: Cluster, step: Step) -> None:
+    carry_out(cluster, Work("site", (), _edit_option(cluster)), step)
+    restart(cluster, None, ())
+
+
+def merge_option(cluster: Cluster, step: Step) -> None:
+    """Bring an option into effect with playbook apply alone. A failed run sums up only the playbook that has failed."""
+    is_written, is_restarted = _edit_option(cluster), _note_processes(cluster)
+    carry_out(cluster, Work("apply"), step)
+    check_success(Work("apply", (), lambda machine: is_written(machine) and is_restarted(machine)))
+
+
+def restart(cluster: Cluster, step: Step | None, arguments: tuple[str, ...] = ("-e", f"rolling_all={NAME}")) -> None:
+    carry_out(cluster, Work("rolling_restart", arguments, _note_processes(cluster)), step)
 
 
 def stop_and_start(cluster: Cluster, step: Step) -> None:

@@ -40,6 +40,7 @@ class Kind(t.NamedTuple):
 
 KINDS = {
     "site": Kind(2, 7),
+    "apply": Kind(3, 40),
     "rolling_restart": Kind(3, 21),
     "stop": Kind(3, 6, ("", "all", "recover")),
     "patch": Kind(5, 45),

@@ -58,5 +58,11 @@ def test_from_nothing_to_a_quorum_and_back(tmp_path: pathlib.Path) -> None:
             assert list(machine.services) == [SERVICE]
             assert machine.services[SERVICE]["failure_actions"] == [[1, 5000]] * 3
         assert changed(play("site.yml")) == dict.fromkeys(HOSTS, 0)
+        assert "cluster1: nothing was due" in play("apply.yml")
+        option = json.dumps({"eventstore_database_options": {"StatsPeriodSec": 45}})
+        assert "after site, rolling_restart" in play("apply.yml", "-e", option)
+        for machine in machines.values():
+            running = json.loads(curl(f"http://{machine.ip}:2113/info/options")[1])
+            assert [each["value"] for each in running if each["name"] == "StatsPeriodSec"] == ["45"]
         play("remove.yml", "-e", "stop_cluster=cluster1")
         assert [machine.services for machine in machines.values()] == [{}, {}, {}]

@@ -25,6 +25,7 @@ OF_SITE = {"repository.LINES", "site_look._PROTECTION"}
 CONTINUED = {
     *("clone_steps._FIRST_PLAN", "run._STAGED_CLONE", "renewal._INSTALLED", "scavenge._HAS_POINT"),
     *("scavenge._IS_STOPPED", "repository._PROGRAMS", "server_archive._READ"),
+    *("site_look._CERTIFICATE", "site_look._PROTECTION"),  # site takes over the inspection of playbook apply
 }
 
 
@@ -114,6 +115,8 @@ def list_needed(playbook: str) -> t.Iterator[Name]:
     """Yield each note that a play reads, and that only an earlier play can keep."""
     plays: dict[int, list[Name]] = {}
     for task in list_tasks(playbook):
+        if "__apply_part" in task.vars:  # another playbook, which has its own notes
+            continue
         if play := next((scope for scope in task.scopes if "hosts" in scope), None):
             plays.setdefault(id(play), []).extend(list_entries(task))
     kept: set[Name] = set()

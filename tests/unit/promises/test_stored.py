@@ -338,8 +338,9 @@ def open_upgrade_note(path: Path) -> None:
     if path.parent.name == "2.11.0":
         assert parse_note(path.read_text("utf-8")).disabled == ["$by_category", "$streams"]
         return
+    is_paused = True if path.parent.name == "4.0.0" else None
     noted = ("24.10.14", "26.0.4", ["$streams", "order-count"], 1419, "2026-12-31T17:33:00Z")
-    assert parse_note(path.read_text("utf-8")) == (*noted, "20261231T173239Z-es1-database", None)
+    assert parse_note(path.read_text("utf-8")) == (*noted, "20261231T173239Z-es1-database", None, is_paused)
 
 
 def open_stop_note(path: Path) -> None:

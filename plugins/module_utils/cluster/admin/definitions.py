@@ -34,6 +34,10 @@ MOST_ROUNDS = 4
 State = dict[str, t.Any]
 
 
+class VersionRefusal(ConfigError):
+    """An entry that a later version of the nodes would take."""
+
+
 class Leader:
     """The leader, queried and changed as one administrator.
 
@@ -116,8 +120,8 @@ class Definition:
             hint="Correct the entry, or leave out what this version does not accept, and run it again",
         )
 
-    def refusal(self, problem: str, hint: str, *remedies: Remedy) -> ConfigError:
-        return ConfigError(problem, where=self.label, hint=f"{UNCHANGED}{hint}", remedies=remedies)
+    def refusal(self, problem: str, hint: str, *remedies: Remedy, kind: type[ConfigError] = ConfigError) -> ConfigError:
+        return kind(problem, where=self.label, hint=f"{UNCHANGED}{hint}", remedies=remedies)
 
     def wanted(self, found: State | None) -> State | None:
         return None if self.state == ABSENT else {**(found or {}), **self.given}

@@ -17,7 +17,18 @@ from ...common.errors import Again, GossipError, Remedy
 from ...common.wait import wait_until
 from . import javascript, outputs, projections
 from .client import Change
-from .definitions import ABSENT, AGREE_S, DEPLOY_OPTION, DISABLED, PRESENT, Definition, Leader, State, to_camel_case
+from .definitions import (
+    ABSENT,
+    AGREE_S,
+    DEPLOY_OPTION,
+    DISABLED,
+    PRESENT,
+    Definition,
+    Leader,
+    State,
+    VersionRefusal,
+    to_camel_case,
+)
 from .names import quote_name
 from .projection_faults import OUTPUT_DELETED, find_lasting_fault
 
@@ -162,7 +173,9 @@ class Query(Definition):
         if self.state == ABSENT:
             return
         if wanted == 2 and not server_traits.traits(leader.version).second_projection_engine:
-            raise self.refusal(f"version {leader.version} has no second engine", "Leave out engine_version")
+            raise self.refusal(
+                f"version {leader.version} has no second engine", "Leave out engine_version", kind=VersionRefusal
+            )
         if wanted and actual and wanted != actual:
             raise self.refusal(
                 f"engine_version is {wanted}, but it runs on engine {actual}, and nodes cannot change that",

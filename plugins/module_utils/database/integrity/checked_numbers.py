@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import contextlib
 import hashlib
+import time
 import typing as t
 from pathlib import Path
 
@@ -73,6 +74,14 @@ def read(db: Path) -> Checked | None:
         if stored and stored.files == _digest_files(db, stored.position):
             return stored
     return None
+
+
+@read_only
+def has_passed(db: Path, *, accepted: int, within_s: float) -> bool:
+    """Tell whether a node was verified so recently, without faults, and has no misnumbered event after ``accepted``."""
+    checked, verified = read(db), last_verification.read(db)
+    is_recent = time.time() - verified.time <= within_s
+    return bool(checked and checked.last <= accepted and is_recent and not verified.faults)
 
 
 def write(db: Path, checked: Checked) -> None:

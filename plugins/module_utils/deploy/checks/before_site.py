@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import typing as t
 
 from ...common.dry_runs import read_only
@@ -13,6 +14,7 @@ from ...config.plan_types import InspectedMachine
 from ...config.state_types import HostState
 from ...service.providers import systemd
 from ..software import host_updates
+from ..upgrade import note
 from . import preflight
 
 
@@ -30,6 +32,8 @@ def inspect(
 ) -> Found:
     """Also examine the certificate in ``place``, and find what these ``services`` lack against automatic updates."""
     look = preflight.inspect(machine, controller_time=controller_time)
+    if any(os.path.exists(node["config"] + note.SUFFIX) for node in machine.get("nodes") or ()):
+        look["has_upgrade_note"] = True
     if look["problems"]:
         return Found(look)
     certificate = protection = None

@@ -24,6 +24,7 @@ class Note(t.NamedTuple):
     A restore goes back to ``time`` if there is continuous backup, and otherwise to the newest ``backup``.
     ``disabled``: the projections that the upgrade stops, and has to enable again. An empty list on one host says
     that this is done, whatever the notes of the other hosts have.
+    ``is_paused``: the last run had upgrade_pause, so that only a person may go on. Releases before 4.0 did not note it.
     """
 
     old: str
@@ -33,6 +34,7 @@ class Note(t.NamedTuple):
     time: str | None = None
     backup: str | None = None
     disabled: list[str] | None = None
+    is_paused: bool | None = None
 
 
 def format_note(note: Note) -> str:
@@ -44,14 +46,14 @@ def parse_note(text: str) -> Note:
     found = parse_json(text)
     if not isinstance(found, dict) or found.get("format") != FORMAT:
         raise FormatError(f"expected the note of an upgrade in format {FORMAT}")
-    old, new, names, position, time, backup, disabled = (found.get(key) for key in Note._fields)
+    old, new, names, position, time, backup, disabled, is_paused = (found.get(key) for key in Note._fields)
     has_versions = parse_release(str(old)) and parse_release(str(new))
     has_names = _are_names(names) and _are_names(disabled)
     has_position = position is None or (isinstance(position, int) and position >= 0)
     has_texts = all(text is None or isinstance(text, str) for text in (time, backup))
-    if not (has_versions and has_names and has_position and has_texts):
+    if not (has_versions and has_names and has_position and has_texts and is_paused in (None, True, False)):
         raise FormatError("the note of an upgrade has an invalid value")
-    return Note(str(old), str(new), names, position, time, backup, disabled)
+    return Note(str(old), str(new), names, position, time, backup, disabled, is_paused)
 
 
 def _are_names(value: object) -> bool:

@@ -372,7 +372,7 @@ def test_a_finished_migration_excuses_nothing(monkeypatch: pytest.MonkeyPatch) -
 @pytest.mark.parametrize(
     ("step", "decide", "others"),
     [
-        (scale, scale.choose, ("_ask_nodes", "_read_logs", "scale_choice")),
+        (scale, scale.choose, ("ask_nodes", "_read_logs", "scale_choice")),
         (promote, promote.decide, ("_read_request", "_refuse", "_observe", "_show", "_fail", "refusals")),
     ],
 )

@@ -40,6 +40,17 @@ def _play(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(ansible_internals, "list_host_patterns", lambda: ["eventstore"])
 
 
+@pytest.mark.parametrize("playbook", ["rolling_restart", "rolling_upgrade", "patch", "stop", "scale", "apply"])
+def test_no_playbook_stops_a_node_after_a_failed_host(playbook: str) -> None:
+    with pytest.raises(TaskFailure, match="host-failed: es3"):
+        begin(playbook, {**describe(), "ansible_play_hosts": HOSTS[:2]})
+
+
+def test_a_failed_host_stops_no_start_and_can_be_declared_lost() -> None:
+    assert begin("start", {**describe(), "ansible_play_hosts": HOSTS[:2]})["lost"] == []
+    assert begin("replace", {**describe(lost="es3"), "ansible_play_hosts": HOSTS[:2]})["lost"] == ["es3"]
+
+
 def test_the_plan_is_handed_over_and_not_returned() -> None:
     assert SECRET not in str(begin("site", describe()))
     assert (list(take()["hosts"]), SECRET in str(take())) == (HOSTS, True)

@@ -13,7 +13,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError, UpgradeError
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import Note
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import Note, parse_note
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import upgrade_checks
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy.upgrade_nodes import Leader
@@ -40,6 +40,7 @@ class Cluster:
         self.projections = {version: ScriptedLeader(clock, p=[HEALTHY], old=[{0: FAULTED}]) for version in (OLD, NEW)}
         self.stopped = ""
         self.last: Result = {}
+        self.of_hosts: Result = {}  # options that come from the inventory
         self.shown: list[str] = []
         self.moves, self.elections, self.obstacle = 0, 0, ""
         self.on_move: t.Callable[[], object] = bool
@@ -89,7 +90,7 @@ class Cluster:
             "nodes": [f"{host}/database" for host in left],
             "one_way": [1],
         }
-        hostvars: Result = {host: {"preflight_look": self.look(host)} for host in self.versions}
+        hostvars: Result = {host: {"preflight_look": self.look(host), **self.of_hosts} for host in self.versions}
         known = {"preflight_plan": made, "upgrade_previous": {"plan": made}, "hostvars": hostvars, **given}
         known["ansible_facts"] = {"es_gossip": {"master": self.leader}}
         known["upgrade_abandon"] = NEW if to == OLD else ""
@@ -204,6 +205,15 @@ def test_an_old_note_blames_nothing_on_a_finished_upgrade(cluster: Cluster) -> N
     assert (cluster.run(), cluster.list_notes()) == ("", [])
 
 
+def test_the_notes_tell_a_pause_from_a_failure(cluster: Cluster) -> None:
+    cluster.run(upgrade_pause=True)
+    assert {parse_note(path.read_text()).is_paused for path in cluster.list_notes()} == {True}
+    cluster.projections[NEW].starts["p"] = [BROKEN]
+    with pytest.raises(UpgradeError):
+        cluster.run()
+    assert {parse_note(path.read_text()).is_paused for path in cluster.list_notes()} == {False}
+
+
 def test_a_stopped_old_host_is_not_offered_as_the_leader(cluster: Cluster) -> None:
     cluster.run(upgrade_pause=True)
     cluster.projections[NEW].starts["p"], cluster.stopped = [BROKEN], "es3"
@@ -266,6 +276,10 @@ def test_a_new_append_needs_consent_whoever_leads(cluster: Cluster, leader: str)
         cluster.run(OLD, upgrade_accept=NEW)
     assert str(refusal.value) in cluster.run(OLD, check=True)
     assert (cluster.leader, cluster.versions["es1"]) == (leader, NEW)
+    cluster.of_hosts = {"upgrade_accept": OLD}  # as after a reverted merge
+    with pytest.raises(UpgradeError, match="has properties"):
+        cluster.run(OLD, upgrade_accept=OLD)
+    cluster.of_hosts = {}
     assert "has properties" in cluster.run(OLD, upgrade_accept=OLD)
     assert cluster.leader == "es3"
 

@@ -25,6 +25,7 @@ HOSTS = {host: {"nodes": [{"name": name, "role": role} for name in "ab"]} for ho
 PLAN: t.Any = {"cluster_name": "orders", "version": NEW, "hosts": HOSTS}
 FAULTS: dict[str, list[object]] = {
     "format": [2, None],
+    "is_paused": ["yes"],
     "old": [None],
     "new": ["latest"],
     "projections": ["p", ["a", 1, "z"]],
