@@ -940,6 +940,14 @@ codes:
     meaning: >-
       Another playbook on this controller has begun the hooks of a host, and is still running.
 
+  host-failed:
+    severity: [stop]
+    meaning: >-
+      A host of the cluster has failed, or was unreachable, earlier in this run. Ansible would go on with the other hosts,
+      even into the next imported playbook, so a playbook that stops nodes ends the run.
+    remedy: >-
+      Correct the first error of the run, and repeat the command.
+
   http-prefix:
     severity: [inventory]
     meaning: >-
@@ -1257,6 +1265,13 @@ codes:
       another host of the cluster. For the cluster's DNS name, see [dns-unresolved].
     remedy: >-
       Add the name to DNS or to `/etc/hosts` of that host, or correct `eventstore_advertise_host`.
+
+  needs-operator:
+    severity: [refusal]
+    meaning: >-
+      Playbook `apply` has found a change that needs an outage or a confirmation, or work that somebody has paused.
+    remedy: >-
+      Run the playbook that the message names, and then `apply` again. Or take the change out of the inventory.
 
   never-formed:
     severity: [unhealthy]
@@ -2406,7 +2421,7 @@ codes:
       without `--limit`. Use `-e new_cluster=<cluster name>` only to abandon all data that is currently missing.
 
   stream-filter-on:
-    severity: [unhealthy]
+    severity: [unhealthy, refusal]
     meaning: >-
       A node still runs with the stream existence filter, although the inventory does not ask for it. The filter can
       hide streams, and the leader then misnumbers their new events.

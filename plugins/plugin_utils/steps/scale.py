@@ -60,7 +60,7 @@ def require_lost(task: Task) -> None:
 
 def list_stale(task: Task) -> StepResult:
     """Return the ``hosts`` to inspect, and what they are to check that the run ``sets_up``."""
-    gossip = _ask_nodes(task, await_election=False)
+    gossip = ask_nodes(task, await_election=False)
     step, before = notes.recall(STEP), notes.recall(_PROCESSES) or {}
     notes.keep(_PROCESSES, scale_choice.list_processes(gossip))
     everyone = list(task.variables["ansible_play_hosts"])
@@ -71,7 +71,7 @@ def list_stale(task: Task) -> StepResult:
     return {"hosts": scale_choice.list_stale(step, task.preflight_results, before, gossip), "sets_up": []}
 
 
-def _ask_nodes(task: Task, *, await_election: bool) -> GossipFacts:
+def ask_nodes(task: Task, *, await_election: bool) -> GossipFacts:
     cluster = {**task.plan["cluster"], "cluster_size": None}  # the nodes run with another one
     asked: modules.GossipOptions = {"cluster": cluster, "await_election": await_election}
     return get_gossip(require_success(modules.GOSSIP_FACTS(asked).run(task)))
@@ -91,7 +91,7 @@ def _read_logs(task: Task) -> dict[str, LogFacts]:
 
 def choose(task: Task) -> StepResult:
     """Ask the nodes, and print the remaining steps or refuse. Return the hosts that each task concerns."""
-    gossip, given = _ask_nodes(task, await_election=True), read_given(task.variables, task._templar)
+    gossip, given = ask_nodes(task, await_election=True), read_given(task.variables, task._templar)
     confirmed = task.plan["cluster_name"] if task.is_dry_run else given.read("stop_cluster") or ""
     typed = scale_choice.Typed(given.read("lost"), confirmed)
     step = scale_choice.choose(gossip, task.plan, task.preflight_results, _read_logs(task), typed)
