@@ -146,6 +146,14 @@ options:
       password:
         description: The password, required for a new user. A disabled user's password is not compared.
         type: str
+      generate_password:
+        description:
+          - Whether the user has a generated password, which the cluster's hosts keep, and which
+            M(eventstore.cluster.es_connection_info) returns.
+          - The playbooks generate it for a user of C(eventstore_users). A task of your own can only apply it again.
+        type: bool
+        default: false
+        version_added: 4.0.0
       full_name:
         description: The display name. If omitted, an existing user's is left unchanged and a new user gets the login
           name.

@@ -171,6 +171,9 @@ def load(options: t.Mapping[str, t.Any], log: Log, traits: Traits, previous: Ide
     for der in bundle[1:]:
         served.load_verify_locations(cadata=der)
     _check_chain(served, roots, own)
+    if bundle[1:] and not traits.sends_intermediates:  # OpenSSL would also send those that the context trusts
+        served = _context(ssl.PROTOCOL_TLS_SERVER, bundle[:1], key, password, roots)
+        served.verify_mode = ssl.CERT_OPTIONAL
     log("Certificate chain verification successful.")
     log("All certificates successfully loaded.")
     days = (own.ends - time.time()) / 86400

@@ -21,7 +21,7 @@ from ..host import activity, procfs
 from ..host.files import state_files
 from ..service.stopping import job_lock
 from . import scavenge_numbers, server_scavenge
-from .jobs import results, timers, units
+from .jobs import results, stored_login, timers, units
 
 REFUSED = "not scavenged"
 
@@ -142,7 +142,8 @@ def _connect(
 ) -> tuple[server_scavenge.Scavenge, server_scavenge.NodeFiles]:
     """Return the object that controls the node's scavenge over HTTP, and the node's directories."""
     node = machine.stops.target(params["name"])
-    admin = Admin.of([node], machine.stops.tls, params["user"], params["password"] or "")
+    admin = stored_login.FollowingAdmin.of([node], machine.stops.tls, params["user"], params["password"] or "")
+    admin.config_dir = params.get("config_dir", "")
     files = machine.open_files(admin.version)
     return server_scavenge.Scavenge(node, admin, files), files
 

@@ -18,21 +18,22 @@ if t.TYPE_CHECKING:
     from ..common.action import Action
 
 
-def update(action: Action, host: str) -> bool:
+def update(action: Action, host: str, *, replaces_user: bool = False) -> bool:
     """Give the jobs of a host the login that the database has now, and tell whether they had another.
 
     Whatever changes the login calls this, also when it only repeats an interrupted run. Raises ModuleFailed.
+    ``replaces_user``: a job of another user gets it too, even if the login is not the generated one.
     """
     machine, login = action.plan["hosts"][host], admin_login.find_lasting(action)
     if machine["platform"] != "linux" or not (machine["nodes"] and login.password):
         return False
-    config, check = stored_login.locate(machine), action.is_dry_run
+    config, check, replaces_user = stored_login.locate(machine), action.is_dry_run, replaces_user or login.is_kept
     return host_calls.call_on(
-        action, host, stored_login.replace, config, login.user, login.password, replaces_user=login.is_kept, check=check
+        action, host, stored_login.replace, config, login.user, login.password, replaces_user=replaces_user, check=check
     )
 
 
-def update_after_users(action: Action, changes: t.Iterable[str]) -> list[str]:
+def update_after_users(action: Action, changes: t.Iterable[str], *, replaces_user: bool = False) -> list[str]:
     """Do ``update`` for a playbook that has set the users with these ``changes``. Return a line for each host.
 
     Such a playbook needs no access to the hosts, unless it has just changed the password that their jobs use.
@@ -44,7 +45,7 @@ def update_after_users(action: Action, changes: t.Iterable[str]) -> list[str]:
     lines, failures, verb = [], [], "would get" if action.is_dry_run else "has"
     for host in hosts:
         try:
-            if update(action, host):
+            if update(action, host, replaces_user=replaces_user):
                 lines.append(f"The scheduled scavenge on {host} {verb} the new login")
         except ModuleFailed as error:  # noqa: PERF203 -- each turn logs in
             failures.append(f"{host}: {end_sentence(str(error))}")

@@ -15,12 +15,13 @@ from ...module_utils.common.errors import Again, Remedy
 from ...module_utils.common.times import parse_iso
 from ...module_utils.config.certificates import sets
 from ...module_utils.host.coordination import Note, Notes
-from ..common import modules
+from ..common import kept_authority, modules
 from ..common.action import TaskFailure
 from ..common.modules import require_success
 from ..common.playbook_options import read_given
 from ..common.remote import notes
 from ..common.terminal import show
+from ..config.certificates import VALID_DAYS
 from ..service import service_calls
 from ..service.service_calls import Intent
 from . import node_certificates, summary
@@ -51,11 +52,11 @@ _INSTALLED = Notes[Installed]("renewed certificate", lasts_for_playbook=True)
 _CHANGED = Notes[bool]("changed by the renewal", lasts_for_playbook=True)  # in any of its steps
 
 
-def require_hosts(task: Task) -> None:
+def require_hosts(task: Task, *, purpose: str = "To renew the certificates of the other hosts") -> None:
     left = list(task.variables["ansible_play_hosts"])
     if dropped := [host for host in task.variables["ansible_play_hosts_all"] if host not in left]:
         text = f"{', '.join(dropped)} could not be checked. The error is above. Nothing was changed."
-        raise TaskFailure.of([], text, [Remedy("To renew the certificates of the other hosts", Again(limit=left))])
+        raise TaskFailure.of([], text, [Remedy(purpose, Again(limit=left))])
 
 
 def survey(task: Task) -> StepResult:
@@ -72,8 +73,7 @@ def add_authorities(task: Task) -> StepResult:
 
 def replace(task: Task) -> StepResult:
     """Replace the certificate of this host, and let its nodes serve it."""
-    days = math.ceil(read_given(task.variables, task._templar).read("renew_days"))
-    result = _install(task, sets.CERTIFICATE, days)
+    result = _install(task, sets.CERTIFICATE, _read_days(task))
     if task.is_dry_run or not result.get("changed"):
         return result
     return service_calls.combine([result, service_calls.bring(task, Intent("reloaded"))])
@@ -106,8 +106,16 @@ def conclude(task: Task) -> StepResult:
             f"{', '.join(stale)}: the host has a new certificate, but its node serves another one. Run this playbook "
             "again. If it fails again, read the log of the node.",
         )
+    days = _read_days(task)
+    due_days = days if days <= VALID_DAYS else node_certificates.RENEW_DAYS  # more days only ask for new certificates
+    if installed and (ending := node_certificates.check_authority_end(task, due_days)):
+        raise TaskFailure.of([ending.facts()], "The certificates are due, but no renewal can make them last longer:")
     show(f"{task.plan['cluster_name']}: {_describe(task, installed)}")
     return answer.to_result()
+
+
+def _read_days(task: Task) -> int:
+    return math.ceil(float(read_given(task.variables, task._templar).read("renew_days")))
 
 
 def _install(task: Task, part: str, renew_days: int = node_certificates.RENEW_DAYS) -> StepResult:
@@ -139,6 +147,8 @@ def _describe(task: Task, installed: t.Mapping[str, Installed]) -> str:
     if not installed:
         return "nothing to renew: the collection manages no certificates on these hosts"
     days = (min(parse_iso(found.not_after) for found in installed.values()) - datetime.now(timezone.utc)).days
+    if kept_authority.is_used(task, task.plan):
+        return f"nothing to renew: {days} days left, which is as long as the generated CA lasts"
     return (
         f"nothing to renew: {days} days left. To replace certificates earlier, put new ones into "
         f"eventstore_certificates; those of your own CA are signed again by the same command with "

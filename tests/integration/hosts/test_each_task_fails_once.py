@@ -30,7 +30,7 @@ CASES = itertools.product(STEPS.split("; "), SETUPS) if IS_FULL else zip(STEPS.s
 pytestmark = pytest.mark.slow
 
 
-@pytest.mark.parametrize(("step", "setup"), [*CASES, ("credentials", "tls")])  # managers have no certificates
+@pytest.mark.parametrize(("step", "setup"), [*CASES, ("credentials", "tls"), ("rotate", "tls")])  # they need a CA
 def test_a_failed_task_is_reported_and_the_next_run_finishes(step: str, setup: str) -> None:
     command = [
         sys.executable,

@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import ssl
 import typing as t
 from pathlib import Path
 
@@ -159,3 +161,18 @@ def test_a_pkcs12_file_needs_its_password(tmp_path: Path, pair: Pair) -> None:
     assert refusal({**options, "CertificatePassword": "secret"}) == ""
     for wrong in ("other", ""):
         assert "cannot be read with the provided password" in refusal({**options, "CertificatePassword": wrong})
+
+
+@pytest.mark.parametrize(("version", "is_trusted"), [("21.10.1", False), ("21.10.2", True)])
+def test_only_later_versions_send_their_intermediates(tmp_path: Path, version: str, is_trusted: bool) -> None:
+    key = BY_MIDDLE.key_pem(PrivateFormat.TraditionalOpenSSL)
+    files = {"node.crt": BY_MIDDLE.certificate_pem + MIDDLE.certificate_pem, "node.key": key}
+    served = tls.load(lay(tmp_path, BY_MIDDLE, **files), Log(series(version)), server_traits.traits(version)).served
+    trust = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    trust.load_verify_locations(cadata=authority().certificate_pem.decode())
+    to_server, to_client = ssl.MemoryBIO(), ssl.MemoryBIO()
+    client = trust.wrap_bio(to_client, to_server, server_hostname=NAMES[0])
+    with contextlib.nullcontext() if is_trusted else pytest.raises(ssl.SSLCertVerificationError):
+        for side in (client, served.wrap_bio(to_server, to_client, server_side=True), client):
+            with contextlib.suppress(ssl.SSLWantReadError):
+                side.do_handshake()

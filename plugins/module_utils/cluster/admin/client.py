@@ -23,6 +23,7 @@ if t.TYPE_CHECKING:
 
     from ..gossip.view import Target
 
+_Admin = t.TypeVar("_Admin", bound="Admin")
 TIMEOUT_S = 5.0
 CHANGE_S = 30.0  # a projection writes a checkpoint before it stops
 EVENTS = {"Content-Type": "application/vnd.eventstore.events+json"}
@@ -52,7 +53,9 @@ class Admin:
     version = ""
 
     @classmethod
-    def of(cls, nodes: t.Sequence[Target], tls: ssl.SSLContext | None, user: str, password: str) -> Admin:
+    def of(
+        cls: type[_Admin], nodes: t.Sequence[Target], tls: ssl.SSLContext | None, user: str, password: str
+    ) -> _Admin:
         """Return the user for requests to these nodes; an anonymous one if they run with Insecure (from 20.6 on)."""
         version = fetch_versions(nodes, tls)[0]
         needs_user = tls is not None or not server_traits.traits(version).tls
@@ -63,9 +66,13 @@ class Admin:
         return admin
 
     def __init__(self, tls: ssl.SSLContext | None, user: str = "", password: str = "") -> None:
-        self.user = user if password else ""
         self._tls = tls
-        self._access = Access(tls, self.user, password)
+        self.log_in(user, password)
+
+    def log_in(self, user: str, password: str) -> None:
+        """Send this user from now on; none without a password."""
+        self.user = user if password else ""
+        self._access = Access(self._tls, self.user, password)
 
     def get(
         self, targets: t.Sequence[Target], path: str, *, as_user: bool = True, timeout_s: float = TIMEOUT_S

@@ -31,11 +31,13 @@ class ClientSettings(t.NamedTuple):
 
 
 def read_inventory(
-    plan: Plan, old_login: tuple[str, str], users: t.Iterable[t.Mapping[str, t.Any]] | None
+    plan: Plan, old_login: tuple[str, str], users: t.Sequence[t.Mapping[str, t.Any]] | None
 ) -> ClientSettings:
     """Return the settings of the new cluster. ``users``: the entries for es_user that the switch applies, if known."""
     logins = {(str(user.get("name")), str(user["password"])) for user in users or () if user.get("password")}
-    passwords = None if users is None else sorted(name for name, _password in logins - {old_login})
+    names = {name for name, _password in logins - {old_login}}
+    names |= {str(user.get("name")) for user in users or () if user.get("generate_password")}
+    passwords = None if users is None else sorted(names)
     return ClientSettings(plan.get("client_name", ""), (plan["tls"] or {}).get("ca", ""), passwords)
 
 

@@ -24,6 +24,7 @@ from ....common.errors import Again, FormatError, GossipError, Playbook, Remedy,
 from ....common.times import format_stamp
 from ....common.untrusted_input import parse_json
 from ....common.wait import wait_until
+from ....config import cluster_secrets
 from ....config.settings import read_settings
 from ....database import (
     backup_manifest,
@@ -242,7 +243,8 @@ def _log_in(node: Target, access: Access) -> tuple[str, Users]:
     if not found:
         raise GossipError(
             f"{errors[access.admin.name].problem}. Nothing was cloned",
-            hint=f"Set clone_password to the password of {' or '.join(names)} in the backup",
+            hint=f"Set clone_password to the password of {' or '.join(names)} in the backup. For a backup from before "
+            f"a rotation, that is one of the former_logins in {cluster_secrets.FILE} on the original's hosts",
         )
     return found
 
