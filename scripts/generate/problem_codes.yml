@@ -119,6 +119,15 @@ codes:
     remedy: >-
       Let clients trust `ca/ca.crt`, or supply certificates of their CA with the common name of the fence.
 
+  authority-ends:
+    severity: [warning, refusal]
+    meaning: >-
+      The CA expires in less than a year, and is in the last third of its lifetime, or it has expired. No certificate of
+      a node outlasts it, so playbook `renew_certificates` fails once the certificates are due.
+    remedy: >-
+      Replace a generated CA with playbook `rotate_secrets`, and give the new one to all clients before the old one
+      expires. Rotate a CA of your own as the chapter on certificates describes.
+
   authority-shared:
     severity: [certificate-warning]
     meaning: >-
@@ -323,6 +332,14 @@ codes:
     remedy: >-
       Renew the certificate now with playbook `renew_certificates`.
 
+  certificate-ends-early:
+    severity: [warning]
+    meaning: >-
+      A node has a certificate of the generated CA that expires before that CA, as release 3.0.0 has issued them.
+      Nothing renews it unless someone runs a playbook.
+    remedy: >-
+      Run playbook `site`, which replaces it with one that lasts as long as the CA. No node restarts.
+
   certificate-ends-soon:
     severity: [warning, certificate-warning]
     meaning: >-
@@ -440,6 +457,14 @@ codes:
       source port. That connection failed, so two nodes could be stopped at the same time.
     remedy: >-
       In the firewalls, allow TCP between the nodes from the source ports that the message names.
+
+  clients-need-ca:
+    severity: [refusal]
+    meaning: >-
+      Playbook `rotate_secrets` has replaced the CA before. Clients that still have the CA from before that rotation can
+      connect now, but not after another one.
+    remedy: >-
+      Give all clients the present CA, and confirm that with `clients_have_ca`.
 
   clock-skew:
     severity: [warning, preflight]
@@ -2306,6 +2331,14 @@ codes:
     meaning: >-
       Since the upgrade began, an event was appended with properties or to several streams at once, or the log could not
       be checked for that. Versions before 25.1 do not read such events correctly.
+
+  rotation-unfinished:
+    severity: [unhealthy, refusal]
+    meaning: >-
+      The hosts have stored new secrets, but the run that gives them to the nodes is still at work, or was interrupted.
+      The former secrets may still log in. While the CA changes, only a renewal may install certificates.
+    remedy: >-
+      Run the printed command, from any controller.
 
   run-directory:
     severity: [preflight]

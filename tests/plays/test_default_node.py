@@ -216,6 +216,16 @@ def test_the_node_is_upgraded(site: Cluster) -> None:
     assert site.read_info(HOST)["dbVersion"].startswith("26.0.4")
 
 
+def test_the_secrets_are_rotated(orders: Cluster) -> None:
+    if not orders.list_processes(HOST):
+        orders.play("site")
+    former = orders.login
+    assert "rolling_all=orders -e stop_cluster=orders" in orders.rehearse("rotate_secrets")
+    assert orders.ask(HOST, "/users/$current", login=former)[0] == 401
+    orders.play("rolling_restart", "-e", "rolling_all=orders", *CONFIRMED)
+    orders.check()
+
+
 def test_the_operator_replaces_the_generated_ca_without_a_restart(site: Cluster) -> None:
     folder, pid = site.project.folder / "authority", site.find_node(HOST).pid
     (folder / "ca").mkdir(parents=True)

@@ -102,6 +102,12 @@ def find_kept(action: Action) -> AdminLogin | None:
     return AdminLogin(kept.user, kept.password, is_kept=True) if kept.password else None
 
 
+def list_former(kept: Secrets) -> list[AdminLogin]:
+    """Return the generated logins that have been replaced, the latest first."""
+    parts = [login.partition(":") for login in reversed(kept.former_logins)]
+    return [AdminLogin(user, password) for user, _colon, password in parts]
+
+
 def read_supplied_first_passwords(plan: Plan | None) -> dict[str, str]:
     """Map admin and ops to the first passwords that eventstore_environment gives them, if any."""
     machines = plan.get("hosts", {}).values() if plan else ()
@@ -122,7 +128,7 @@ def map_first_passwords(plan: Plan, kept: Secrets) -> dict[str, str]:
 def build_environment(action: Action, version: str) -> dict[str, str]:
     """Return the variables with the generated first passwords, for a node of this version in the task's plan.
 
-    They never change and never go, because that would need a restart. A database with users ignores them.
+    They never go, and only a rotation changes them, because that needs a restart. A database with users ignores them.
     """
     plan = kept_secrets.require_plan(action)
     if not (server_traits.traits(version).first_passwords and has_own_users(plan)):  # they would prevent the start

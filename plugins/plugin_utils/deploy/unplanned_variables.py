@@ -21,7 +21,7 @@ from ...module_utils.common.secret import require_decrypted
 from ...module_utils.recovery.backup import commands
 from ...module_utils.recovery.jobs import settings as jobs
 from ...module_utils.recovery.repository import settings as repository
-from ..common import ansible_internals, installation, passwords
+from ..common import ansible_internals, installation, kept_users, passwords
 from ..common.action import Action, Arguments, Result, TaskFailure
 from ..common.admin_login import ADMIN, OPS, USER_VARIABLE
 from ..common.inventory_variables import Reader
@@ -137,8 +137,10 @@ def _validate_users(action: Action, request: first_passwords.PasswordRequest) ->
     for user in wanted:
         require_decrypted(user.password, f"{_USERS}, the password of {user.name}")
     require_decrypted(password, passwords.VARIABLE)
+    kept_users.require_keeper(action, wanted)
     for user in wanted:
-        if not (user.password or user.state == users.ABSENT or user.name in (*request.first, request.login.user)):
+        has_password = user.password or user.generate_password
+        if not (has_password or user.state == users.ABSENT or user.name in (*request.first, request.login.user)):
             raise ConfigError(
                 "a new cluster has no such user, and cannot create it without a password",
                 where=f"{_USERS}, {user.name}",

@@ -16,6 +16,7 @@ from ...module_utils.recovery import remove_data
 from ...module_utils.recovery.backup.trial_start import Software
 from ...module_utils.recovery.restore.steps import clone_steps, clone_task, cut_task
 from ...module_utils.recovery.restore.steps.run import CONTROLLER
+from ..common import kept_users
 from ..common.action import TaskFailure
 from ..common.inventory_variables import Reader
 from ..common.passwords import require_typed_passwords
@@ -138,7 +139,7 @@ def _read_logins(task: Task) -> clone_task.Logins:
     for user in (own, *others):
         require_decrypted(user.password, f"the password of {user.name}")
     old = read_given(task.variables, task._templar).read("clone_password") or ""
-    return clone_task.Logins(own, others, old)
+    return clone_task.Logins(own, kept_users.provide(task, others), old)
 
 
 def remove_copies(task: Task) -> StepResult:

@@ -18,6 +18,7 @@ from ...module_utils.cluster.admin.definitions import Definition
 from ...module_utils.common import keys
 from ...module_utils.host.coordination import Note
 from ..cluster.query_files import read_projections
+from ..common import kept_users
 from ..common.action import Arguments, Spec
 from ..common.inventory_variables import Reader
 from ..common.passwords import require_typed_passwords, warn_of_undefined
@@ -53,7 +54,7 @@ def apply(task: Task) -> StepResult:
         return {"changes": []}
     context = task.load_trust(cluster["tls"])
     living = nodes.find_living_nodes(cluster["endpoints"], context)
-    admin = users.Wanted(login.user, login.password)
+    admin, wanted_users = users.Wanted(login.user, login.password), kept_users.provide(task, wanted_users)
     done = all_definitions.apply_users_and_definitions(
         living, context, admin, wanted_users, wanted, check=task.is_dry_run, cluster=cluster
     )

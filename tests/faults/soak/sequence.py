@@ -38,6 +38,7 @@ PERFORMERS: dict[str, t.Callable[[Cluster, Step], None]] = {
     "scavenge": services.scavenge,
     "move_leader": services.move_leader,
     "credentials": services.change_credentials,
+    "rotate": services.rotate_secrets,
     "look": services.look,
     "night": nights.pass_night,
     "wrong-disk": faults.swap_disk,

@@ -126,6 +126,22 @@ def change_credentials(cluster: Cluster, step: Step) -> None:
         carry_out(cluster, Work("definitions"))
 
 
+def rotate_secrets(cluster: Cluster, step: Step) -> None:
+    """Replace the generated secrets. Meanwhile the clients have the former CA, and a user that keeps its password."""
+    if cluster.setup != "tls":
+        return
+    former = cluster.clients.login
+    cluster.variables["eventstore_users"] = [{"name": "writer", "password": "of-the-writer"}]
+    cluster.prepare("users")
+    cluster.clients.use(former._replace(user="writer", password="of-the-writer"))  # noqa: S106 -- of no real cluster
+
+    def has_new_login(machine: str) -> bool:
+        text = cluster.hosts[machine].locate("/etc/eventstore/cluster.secrets").read_text()
+        return former.password not in text.partition("\n")[0] and '"pending"' not in text
+
+    carry_out(cluster, Work("rotate_secrets", ("-e", f"clients_have_ca={NAME}"), has_new_login), step)
+
+
 def look(cluster: Cluster, step: Step) -> None:
     """Run a third of the playbooks that leave the nodes alone."""
     works = [

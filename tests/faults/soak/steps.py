@@ -58,6 +58,7 @@ KINDS = {
     "scavenge": Kind(1, 12),
     "move_leader": Kind(1, 3),
     "credentials": Kind(1, 6),
+    "rotate": Kind(1, 50),
     "look": Kind(1),
     "night": Kind(7, 0, ("", "clock", "cut", "store-down", "unmounted", "one-timer", "damage", "scavenge")),
     "wrong-disk": Kind(2, 0, ("", "forked")),

@@ -11,6 +11,7 @@ from unittest import mock
 import pytest
 from ansible import constants
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates.placement import Replacement
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.step import Task
@@ -26,11 +27,13 @@ HOSTS = {"es1": {"certificates": {"source": "certificates"}}, "es2": {"certifica
 @pytest.fixture(autouse=True)
 def others(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> mock.Mock:
     found = mock.Mock()
+    found.check_authority_end.return_value = None
     found.bring.return_value = {"changed": True}
     monkeypatch.setattr(constants, "DEFAULT_LOCAL_TMP", str(tmp_path))
     for owner, name in (
         (Task, "run_step"),
         (node_certificates, "install"),
+        (node_certificates, "check_authority_end"),
         (service_calls, "bring"),
         (summary, "finish"),
         (renewal, "show"),
@@ -130,6 +133,17 @@ def test_the_last_line_tells_of_a_change_of_the_trusted_cas(others: mock.Mock) -
     renewal.drop_authorities(make())
     renewal.conclude(make())
     assert "the trusted CAs, were updated on es1" in others.show.call_args.args[0]
+
+
+@pytest.mark.parametrize(("given", "days"), [({}, 30), ({"renew_days": 90}, 90), ({"renew_days": 400}, 30)])
+def test_a_renewal_fails_if_the_ca_ends_within_its_days(others: mock.Mock, given: dict[str, int], days: int) -> None:
+    prepare(others, see("old"), "old")
+    others.finish.return_value = summary.Answer(see("old"))
+    others.check_authority_end.return_value = Problem("authority-ends", "the CA expires in 10 days", "")
+    renewal.drop_authorities(make())
+    with pytest.raises(TaskFailure, match=r"no renewal can make them last longer:\n- authority-ends"):
+        renewal.conclude(make(**given))
+    assert others.check_authority_end.call_args.args[1] == days
 
 
 def test_a_node_that_still_serves_its_old_certificate_fails_the_renewal(others: mock.Mock) -> None:
