@@ -137,6 +137,7 @@ def test_an_upgrade_waits_for_its_confirmation_and_goes_on_after_a_kill(orders: 
 def test_two_more_hosts_join(orders: Cluster) -> None:
     orders.add_host()
     orders.add_host()
+    assert "scale, site would run" in orders.observe("apply", "--check")
     assert "after scale, site" in orders.play("apply")
     assert read_running(orders, "ClusterSize") == {"5"}
     orders.check()

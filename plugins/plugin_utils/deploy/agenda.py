@@ -44,6 +44,11 @@ class Agenda:
     gossip: GossipFacts | None = None
     has_changes: bool = False
 
+    @property
+    def is_finished(self) -> bool:
+        """Whether each part has handed in its summary. Playbook definitions has none, and comes last."""
+        return all(part in self.lines or part is Part.DEFINITIONS for part in self.due)
+
     def add(self, part: Part, reason: str, hosts: t.Iterable[str] = ()) -> None:
         self.due[part] = Due(part.value, reason, list(hosts))
 

@@ -244,15 +244,20 @@ def conclude(task: Task) -> None:
     planning.refuse_failed_hosts(task, list(task.plan["hosts"]))
     empty_start.refuse_if_awaiting(task)  # site has found backups in a repository that the hosts could not read before
     done, name = agenda.load(), task.plan["cluster_name"]
-    if done.gossip is None:
-        raise TaskFailure.of([], f"Playbook apply has not finished for {name}.", [SEE_STATUS])
     parts = ", ".join(part.value for part in done.list_parts())
+    would_run = f"{name}: {parts} would run (check mode)"
+    if task.is_dry_run and done.due and done.gossip is None:  # that of playbook scale only lists its steps
+        report.tell(task, lines=[would_run])
+        report.write_result(task, Result(due=done.describe(), lines=[would_run]), is_last=True)
+        return
+    if done.gossip is None or not (task.is_dry_run or done.is_finished):
+        raise TaskFailure.of([], f"Playbook apply has not finished for {name}.", [SEE_STATUS])
     lines = list(dict.fromkeys(line for of_part in done.lines.values() for line in of_part))
     is_idle, shown = done.list_parts() == [Part.SITE] and not done.has_changes, None
     if is_idle:  # in place of the line that says that site has run
         lines[-1:] = [f"{name}: nothing was due"]
     elif task.is_dry_run:
-        lines.append(f"{name}: {parts} would run (check mode)")
+        lines.append(would_run)
     else:
         lines.append(f"{name}: is as the inventory says, after {parts}")
     if is_idle and done.gossip["healthy"]:

@@ -156,6 +156,17 @@ def test_a_dry_run_lists_every_restart_and_runs_only_the_first_playbook(cluster:
     assert summary.RESTART not in agenda.load().lines[Part.SITE]
 
 
+def test_only_a_dry_run_may_end_without_all_summaries(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+    tell = mock.Mock()
+    monkeypatch.setattr(apply.report, "tell", tell)
+    cluster.decide(check=True)
+    apply.conclude(cluster.on(check=True))
+    assert tell.call_args.kwargs["lines"] == ["cluster1: site would run (check mode)"]
+    cluster.finish(Part.SITE, **PENDING)
+    with pytest.raises(TaskFailure, match="has not finished"):
+        apply.conclude(cluster.on())
+
+
 def test_hooks_of_an_earlier_run_are_finished_without_a_pending_restart(cluster: Cluster) -> None:
     cluster.decide(services_hooks={"is_unfinished": True})
     assert cluster.finish(Part.SITE) == [Part.SITE, Part.RESTART]
