@@ -39,6 +39,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import (
     unfinished_rotation,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import (
+    apply_checks,
     node_certificates,
     report,
     requirements,
@@ -312,7 +313,7 @@ def test_nothing_but_a_renewal_installs_certificates_while_the_ca_changes(site: 
     rotate.begin(make())
     node_certificates.check_folder(make(preflight_playbook="renew_certificates"))
     for work in (
-        unfinished_rotation.refuse,
+        functools.partial(apply_checks.refuse_unfinished_work, looks={}),
         node_certificates.check_folder,
         functools.partial(node_certificates.install, order=node_certificates.Order(), check=True),
     ):
