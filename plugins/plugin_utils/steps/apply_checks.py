@@ -25,7 +25,7 @@ from ..common import findings
 from ..common.action import TaskFailure
 from ..common.playbook_options import read_given
 from ..common.runs import is_other_run_here
-from ..deploy import scale_choice, unplanned_variables
+from ..deploy import scale_choice, unfinished_rotation, unplanned_variables
 from ..deploy.agenda import Part
 from . import apply_restarts, report, requirements, scale
 from .requirements import Purpose
@@ -77,6 +77,7 @@ def refuse_unfinished_work(task: Task, looks: HostStates) -> None:
     problems = holds.find_holds(seen, is_running=is_other_run_here)
     if problems := problems or holds.find_operations(seen, task.plan["cluster_name"]):
         raise TaskFailure.of([problem.facts() for problem in problems], "Nothing was changed:")
+    unfinished_rotation.refuse(task)
 
 
 def choose_first(task: Task, looks: HostStates, upgrade_notes: t.Sequence[str]) -> First:
