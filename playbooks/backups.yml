@@ -31,7 +31,7 @@
       eventstore.cluster.es_step: {run: restorable.show_spans}
       run_once: true
 
-    - name: Write the HTML report, if one is wanted
+    - name: Write the report, if one is wanted
       eventstore.cluster.es_step: {run: backups.write_report}
       run_once: true
 

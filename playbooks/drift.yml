@@ -2,6 +2,7 @@
 ---
 # Compares the options of the running nodes with the plan, over HTTP, and fails if they differ. It logs in to the machines only if a node differs or does not
 # answer. With eventstore_admin_password, playbook status compares them too, but does not fail.
+#   -e eventstore_report=FILE.json   also writes the result as data
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
   vars:

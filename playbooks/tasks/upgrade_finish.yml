@@ -7,3 +7,7 @@
 
 - name: Remove the note of the upgrade, unless it is paused
   eventstore.cluster.es_step: {run: upgrade.forget}
+
+- name: Show the cluster
+  eventstore.cluster.es_step: {run: summary.show}
+  run_once: true

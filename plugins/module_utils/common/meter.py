@@ -4,7 +4,8 @@
 An operation opens a ``step``, and the loops that read or copy call ``advance``. A module cannot print while it runs, so
 it answers on an abstract Unix socket, which the controller polls (``module_progress.py``). Unlike a file, that
 works on a full disk and across ``become``, and leaves nothing behind. Any local account can read the line, so a title
-must not contain secrets or the content of events. A second line changes whenever the work has made progress.
+must not contain secrets or the content of events. A second line changes whenever the first has news, and a third
+whenever the work has made progress.
 """
 
 from __future__ import annotations
@@ -23,6 +24,8 @@ from .space import format_byte_size
 # Names the socket. It must not begin with EVENTSTORE_, which a server started by the module would read as an option.
 VARIABLE = "ES_PROGRESS_SOCKET"
 FIRST_LINE_S, LINE_S = 10.0, 20.0
+SILENCE_S = 30.0  # after which the controller prints a line also without news
+WORKING = "working"  # the title of work that has no step of its own
 CANCEL_CHECK_S = 0.5
 
 Printer = t.Callable[[str], object]
@@ -52,6 +55,11 @@ class Meter:
         if self._show and now >= self._next_line:
             self._next_line = now + LINE_S
             self._show(self.describe())
+
+    @property
+    def news(self) -> str:
+        """What ``describe`` tells apart from the time; empty if that is nothing."""
+        return "" if self.title == WORKING and not self.done else f"{self.title} {self.done}"
 
     def describe(self) -> str:
         """Return the amount done, the average rate and the time left, as far as they are known."""
@@ -132,7 +140,8 @@ def _serve(name: str) -> t.Iterator[None]:
         with contextlib.suppress(OSError):  # the listener was shut down
             while True:
                 with listener.accept()[0] as client, contextlib.suppress(OSError, IndexError):
-                    lines = f"{_steps[-1].describe()}\n{get_last_progress()}"
+                    current = _steps[-1]
+                    lines = f"{current.describe()}\n{current.news}\n{get_last_progress()}"
                     client.send(lines.encode(errors="replace"), socket.MSG_NOSIGNAL)
 
     with socket.socket(socket.AF_UNIX) as listener:

@@ -21,7 +21,7 @@ def main() -> None:
             module.hide(_find_secrets(transport.decode(module.params["call"])))  # a masked answer could not be read
             raise
 
-    with meter.step("working"):  # outside a step, the controller would see no progress
+    with meter.step(meter.WORKING):  # outside a step, the controller would see no progress
         finish(module, serve)
 
 

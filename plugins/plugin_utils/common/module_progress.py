@@ -35,17 +35,24 @@ def watch(host: str, hostvars: HostVars, show: t.Callable[[str], None]) -> t.Ite
         return lambda: str(relay.ask("progress", ANSWER_S, name=name))
 
     def follow() -> None:
-        due, last_mark = began + meter.FIRST_LINE_S, ""
+        due, shown_at, last_mark, last_news = began + meter.FIRST_LINE_S, began, "", ""
         while not over.wait(due - time.monotonic()):
-            due, answer = time.monotonic() + meter.LINE_S, ""
+            asked_at, answer = time.monotonic(), ""
             with contextlib.suppress(Exception):  # a connection plugin can raise anything; the task reports it
                 answer = connect()()
-            line, _break, mark = answer.rpartition("\n")
+            text, _break, mark = answer.rpartition("\n")
+            line, _break, news = text.partition("\n")
             if mark and mark != last_mark:
                 last_mark = mark
                 meter.note_progress()
-            if not over.is_set():
-                show(make_printable(line, 300) or f"running for {meter.format_duration(time.monotonic() - began)}")
+            has_news = news not in ("", last_news)
+            if (has_news or asked_at >= shown_at + meter.SILENCE_S) and not over.is_set():
+                shown_at, last_news = asked_at, news
+                show(
+                    make_printable(line if news else "", 300)
+                    or f"running for {meter.format_duration(asked_at - began)}"
+                )
+            due = min(asked_at + meter.LINE_S, shown_at + meter.SILENCE_S)
 
     job = Job(follow)
     try:

@@ -16,7 +16,6 @@ from ...module_utils.deploy.reports.result import Result, Run, render
 from ...module_utils.host.files import atomic
 from .own_group import add_group_to_text
 from .remote import notes
-from .terminal import show
 
 _NOTE = "JSON report"  # not a typed note, because it outlasts a playbook that another one imports
 
@@ -61,7 +60,6 @@ def finish(path: str, run: Run, result: Result, *, is_last: bool = False) -> Non
             return
         run = report.run if report.is_led else run
         _save(report._replace(run=run, result=result, is_led=False), is_finished=True)
-    show(f"JSON report written to {report.path}")
 
 
 def add_failure(cluster: str, error: str, problems: t.Sequence[ProblemFacts]) -> None:

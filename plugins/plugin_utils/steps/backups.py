@@ -10,6 +10,7 @@ from datetime import datetime, timezone
 from ...module_utils.cluster.gossip.report import has_elected_leader
 from ...module_utils.common.errors import format_problem_lines
 from ...module_utils.deploy.reports import overview
+from ...module_utils.deploy.reports.result import Result
 from ...module_utils.host.coordination import ModuleFailed, Note, Notes
 from ...module_utils.recovery.backup import lookup
 from ...module_utils.recovery.jobs import host_listing
@@ -21,6 +22,7 @@ from ..common.remote import notes
 from ..common.terminal import show
 from ..recovery import backups, host_backups, job_review, page_backups, page_parts, restore_commands
 from . import restorable
+from .report import read_html_path, write_result
 
 if t.TYPE_CHECKING:
     from ..common.step import Task
@@ -75,11 +77,14 @@ def show_table(task: Task) -> None:
 
 
 def write_report(task: Task) -> None:
-    """Write the HTML report if the operator has asked for one, also in a dry run."""
-    path = read_given(task.variables, task._templar).read("eventstore_report")
-    if not path:
+    """Write the report if the operator has asked for one, also in a dry run."""
+    if not read_given(task.variables, task._templar).read("eventstore_report"):
         return
     found, away, review = notes.need(_SHOWN)
+    ages = [f"{fact.name}: {fact.value}" for fact in (*review.ages, *review.heartbeat)]
+    write_result(task, Result(problems=review.problems, lines=ages))
+    if not (path := read_html_path(task)):
+        return
     findings = page_backups.Findings(
         found,
         away=away,

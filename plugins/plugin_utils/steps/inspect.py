@@ -14,6 +14,7 @@ from ...module_utils.common.errors import ConfigError, EventStoreError, HostErro
 from ...module_utils.common.space import format_byte_size
 from ...module_utils.database import gate
 from ...module_utils.database.log import json_export, messages
+from ...module_utils.deploy.reports.result import Result
 from ...module_utils.host import calls
 from ...module_utils.host.coordination import ModuleFailed, Notes
 from ...module_utils.host.files import atomic, git_ignore
@@ -24,6 +25,7 @@ from ..common.playbook_options import read_given
 from ..common.remote import notes
 from ..common.terminal import show
 from ..recovery import host_backups, page_log, page_parts, transfer
+from .report import read_html_path, write_result
 
 if t.TYPE_CHECKING:
     from ..common.step import StepResult, Task
@@ -200,9 +202,11 @@ def _summarize(task: Task, request: Request, export: _Export | None) -> None:
     if condition and not request.backup:
         found["warnings"] += inspection.compare_hosts(located, task.host, found["end"])
     place = f"{directory} on {'the controller' if source.is_here else task.host}{_describe_request(request)}"
-    for line in (f"{cluster}: {place}", *messages.format_summary(found, request.show)):
+    lines = [f"{cluster}: {place}", *messages.format_summary(found, request.show)]
+    for line in lines:
         show(line)
-    if report := read_given(task.variables, task._templar).read("eventstore_report"):
+    write_result(task, Result(lines=lines))
+    if report := read_html_path(task):
         html = page_log.render(cluster, place, found, [time for each in located.values() for time in each.backups])
         page_parts.write_report(report, html)
     if export and page:

@@ -20,7 +20,7 @@ from ..common.playbook_options import read_given
 from ..common.remote import notes
 from ..deploy.hooks import read_names, read_settings
 from ..service import schedule, service_calls
-from . import hooks, service, site_look, summary
+from . import hooks, service, site_look, summary, turn
 
 if t.TYPE_CHECKING:
     from ...module_utils.service.result_types import ServicesResult
@@ -38,6 +38,15 @@ def plan(task: Task) -> StepResult:
     is_needed = bool(found.updates or found.reboot or read_names(task, "patch"))
     schedule.assign(task, task.host, schedule.Turn("patched", is_needed))
     return {"changed": True, **_make_diff(_list_changes(found))} if task.is_dry_run and is_needed else {}
+
+
+def await_start(task: Task) -> StepResult:
+    """Wait until the first turn can begin. A dry run takes no turns, so it prepares its summary here."""
+    stopping = schedule.list_needing(task.variables["ansible_play_hosts"])
+    ending = summary.Ending(
+        done="patched", stopping=stopping, restarts=True, is_shown=False, is_deferred=task.is_dry_run
+    )
+    return turn.await_cluster(task, ending)
 
 
 def stop(task: Task) -> StepResult:
@@ -103,10 +112,10 @@ def verify(task: Task) -> StepResult | None:
     return None
 
 
-def conclude(task: Task) -> StepResult:
-    """Wait until the cluster is stable, and print the summary. A dry run has printed it before."""
+def conclude(task: Task) -> StepResult | None:
+    """Wait until the cluster is stable, and print the summary. A dry run has prepared it before."""
     if task.is_dry_run:
-        return {"skipped": True}
+        return summary.show(task)
     return summary.finish(task, summary.Ending(done="patched, where that was needed,")).to_result()
 
 

@@ -35,6 +35,7 @@ from ..deploy import hooks, open_projections
 from ..recovery import node_logs
 from ..service import service_calls
 from . import deploy, deploy_services, fence, summary
+from .report import end_dry_run
 
 if t.TYPE_CHECKING:
     from ...module_utils.recovery.restore.choice.candidates import CutFacts
@@ -176,10 +177,9 @@ def end_preview(task: Task) -> None:
     if not task.is_dry_run:
         _refuse([made.unconfirmed])
         return
-    outcome = (
-        "the steps above would be run" if made.steps or made.stops or made.new else "no node would change its role"
-    )
-    show(f"{task.plan['cluster_name']}: {outcome} (check mode)")
+    hosts = task.variables["ansible_play_hosts"] if made.steps or made.stops or made.new else []
+    outcome = "the steps above would be run" if hosts else "no node would change its role"
+    end_dry_run(task, [f"{task.plan['cluster_name']}: {outcome} (check mode)"], hosts)
 
 
 # -- the nodes that stop together --------------------------------------------------------------------------------------

@@ -22,7 +22,7 @@ from ..common.remote import notes
 from ..common.remote.logins import visit_host
 from ..recovery import host_backups, transfer
 from ..service import service_calls
-from . import service, summary
+from . import report, service, summary
 
 if t.TYPE_CHECKING:
     from ...module_utils.cluster.gossip.view import ClusterView
@@ -104,7 +104,8 @@ def foretell(task: Task) -> None:
     hosts = list(task.variables["ansible_play_hosts"])
     affected = [host for host in hosts if _would_change(host)]
     verdict = "would be repaired" if affected else "nothing to repair"
-    terminal.show(f"{task.plan['cluster_name']}: {verdict} on {', '.join(affected or hosts)} (check mode)")
+    line = f"{task.plan['cluster_name']}: {verdict} on {', '.join(affected or hosts)} (check mode)"
+    report.end_dry_run(task, [line], affected)
 
 
 def finish(task: Task) -> StepResult:

@@ -24,6 +24,7 @@ from ..common import current_playbook, kept_authority, result_file
 from ..common.action import TaskFailure
 from ..common.playbook_options import read_given
 from ..common.terminal import show
+from ..service import schedule
 
 if t.TYPE_CHECKING:
     from ..common.action import Action
@@ -38,7 +39,8 @@ class Report:
     """The state of a cluster, and the ``lines`` that say what the play has done.
 
     ``failure``: why the play fails. ``cause``: the error of an earlier task that has led to it, which the terminal has
-    shown already. ``backups`` and ``operation``: as for ``page.view``.
+    shown already. ``backups`` and ``operation``: as for ``page.view``. ``is_interim``: more work follows, so the JSON
+    report stays unfinished.
     """
 
     gossip: GossipFacts
@@ -47,6 +49,7 @@ class Report:
     cause: str = ""
     backups: t.Sequence[t.Mapping[str, str]] = ()
     operation: t.Mapping[str, object] | None = None
+    is_interim: bool = False
 
 
 def tell(task: Action, *, lines: list[str], failure: str = "") -> None:
@@ -56,6 +59,12 @@ def tell(task: Action, *, lines: list[str], failure: str = "") -> None:
         show(line)
     if failure:
         raise TaskFailure(failure)
+
+
+def end_dry_run(task: Action, lines: list[str], hosts: t.Sequence[str]) -> None:
+    """Print the last lines of a dry run that has no summary. ``hosts``: those that a real run would change."""
+    tell(task, lines=lines)
+    write_result(task, Result(due=list_due({}, current_playbook.name_begun(), hosts), lines=lines))
 
 
 def outcome(task: Action, *, done: str) -> None:
@@ -76,7 +85,7 @@ def publish(task: Action, report: Report, shown: t.Sequence[overview.Line] | Non
     """
     for line in [*format_table(task, report), *map(overview.Line, report.lines)] if shown is None else shown:
         show(line.text, color=getattr(constants, _COLOURS[line.tone]) if line.tone in _COLOURS else None)
-    if _read_json_path(task):
+    if _read_json_path(task) and not report.is_interim:
         write_result(task, describe(task, report))
     elif path := read_html_path(task):
         _write_page(task, report, path)
@@ -92,7 +101,11 @@ def describe(task: Action, report: Report) -> Result:
     """Return a report as data."""
     gossip, hostvars = report.gossip, task.variables["hostvars"]
     results = {host: hostvars[host].get(REGISTERED) or {} for host in task.variables["ansible_play_hosts"]}
-    due = list_due(results, current_playbook.name_work(task.variables), is_dry_run=task.is_dry_run)
+    untouched = []
+    if task.is_dry_run:
+        needing = schedule.list_needing(results)
+        untouched = [host for host, registered in results.items() if registered.get("changed") or host in needing]
+    due = list_due(results, current_playbook.name_work(task.variables), untouched)
     errors = list(filter(None, [report.cause, _explain_failure(report)]))
     if _is_undeployed(task, report):
         return Result(None, _list_support_problems(gossip), due, report.lines, errors)

@@ -39,7 +39,7 @@ def plan(task: Task) -> StepResult:
 
 
 def await_start(task: Task) -> StepResult:
-    """Wait for the cluster, and refuse a restart that no rolling one can make. Print the summary if none is needed."""
+    """Wait for the cluster, and refuse what no rolling restart can do. Prepare the summary if none is needed."""
     hosts = task.variables["ansible_play_hosts_all"]
     stopping = schedule.list_needing(hosts)
     cluster_wide = [name for host in hosts for name in notes.recall(_CLUSTER_WIDE.of(host)) or ()]
@@ -47,18 +47,19 @@ def await_start(task: Task) -> StepResult:
         done="checked" if stopping else "checked, with no restart pending,",
         stopping=stopping,
         restarts=True,
-        is_shown=not stopping,
+        is_shown=False,
+        is_deferred=not stopping,
         failure=turns.explain_refusal(task.plan["cluster_name"], _read_typed_name(task), cluster_wide),
     )
     return turn.await_cluster(task, ending)
 
 
-def conclude(task: Task) -> StepResult:
-    """Wait until the cluster is stable and print the summary, unless nothing was started or restarted."""
+def conclude(task: Task) -> StepResult | None:
+    """Wait until the cluster is stable and print the summary. If nothing was started or restarted, only print."""
     hostvars, hosts = task.variables["hostvars"], task.variables["ansible_play_hosts_all"]
     was_started = any(service_calls.get_registered(hostvars[host]).get("changed") for host in hosts)
     if not (was_started or schedule.list_needing(hosts)):
-        return {"skipped": True}
+        return summary.show(task)
     is_full = any(get_host_state(hostvars[host]).get("full_disks") for host in task.variables["ansible_play_hosts"])
     done = "restarted, but NOT where the disk is full," if is_full else _name_work(task)
     return summary.finish(task, summary.Ending(done=done, settle_s=5)).to_result()

@@ -50,7 +50,7 @@ class TaskHost:
     def show_plan(self, lines: t.Sequence[str]) -> None:
         gossip = self.read_gossip()
         if self._request.is_dry_run and self._request.report_path and gossip:
-            report.publish(self._task, report.Report(gossip, lines))
+            report.publish(self._task, report.Report(gossip, lines, is_interim=True))
         else:
             report.tell(self._task, lines=list(lines))
 

@@ -6,7 +6,7 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils.cluster.gossip.types import get_gossip
-from ...module_utils.common.playbooks.table import REPORT
+from ...module_utils.deploy.reports.result import Result
 from ...module_utils.deploy.upgrade import report
 from ...module_utils.deploy.upgrade.briefing import Briefing
 from ..common.action import TaskFailure
@@ -14,6 +14,7 @@ from ..common.playbook_options import read_given
 from ..common.terminal import show
 from ..deploy import upgrade_scan
 from ..recovery import page_parts, page_upgrade
+from .report import read_html_path, write_result
 
 if t.TYPE_CHECKING:
     from ..common.step import StepResult, Task
@@ -31,7 +32,8 @@ def explain(task: Task) -> StepResult:
         briefing = Briefing(task.plan, way.hops, way.overview, found)
         lines, steps = briefing.format_lines(lines), briefing.format_next_steps()
     show("\n".join(lines))
-    if path := given.read(REPORT):
+    write_result(task, Result(lines=[*lines, *steps]))
+    if path := read_html_path(task):
         page = page_upgrade.render_plan(briefing) if briefing else page_upgrade.render_done(task.plan, lines[0])
         page_parts.write_report(path, page)
     for line in steps:

@@ -9,7 +9,6 @@ import typing as t
 from ...module_utils.cluster.gossip.types import get_gossip
 from ...module_utils.common import times
 from ...module_utils.common.errors import FormatError, Playbook, Remedy, read_remedy
-from ...module_utils.common.playbooks.table import REPORT
 from ...module_utils.config.state_types import HostStates, get_host_state
 from ...module_utils.database import old_index
 from ...module_utils.deploy.upgrade import configuration, encryption, way_back
@@ -20,7 +19,7 @@ from ..common.own_group import add_group_to_text
 from ..common.terminal import show
 from ..deploy import upgrade_scan
 from ..recovery import job_review, page_parts, page_upgrade
-from . import upgrade_projections
+from . import report, upgrade_projections
 from .upgrade_run import Review, UpgradeRun
 
 if t.TYPE_CHECKING:
@@ -136,7 +135,7 @@ def _review_obstacles(run: UpgradeRun, note: Note) -> None:
     """Show what the hop will meet, and refuse an unconfirmed loss of data."""
     found = upgrade_scan.inspect_cluster(run.task, run.previous, get_gossip(run.task.variables), note.old, note.new)
     show("\n".join(found.format_lines()))
-    if given := run.given.read(REPORT):  # the report of the cluster's state follows under that name
+    if given := report.read_html_path(run.task):  # the report of the cluster's state follows under that name
         page = page_upgrade.render(run.plan["cluster_name"], found)
         page_parts.write_report(f"{os.path.splitext(given)[0]}-findings.html", page)
     problems = [problem.facts() for problem in found.refuse(run.read_list(assessment.ACCEPT))]

@@ -16,6 +16,7 @@ from ...module_utils.config.state_types import PREFLIGHT, get_host_state
 from ...module_utils.database.findings import Finding
 from ...module_utils.database.integrity import event_numbers, last_verification
 from ...module_utils.database.integrity.verifier import summarize
+from ...module_utils.deploy.reports.result import Result
 from ...module_utils.host.coordination import Notes, T
 from ...module_utils.recovery import verify_data
 from ...module_utils.recovery.verify_data import Glance, NodeFiles, Samples, Scan
@@ -26,6 +27,7 @@ from ..common.remote import notes
 from ..common.terminal import show
 from ..recovery import misnumbered, page_parts, page_verification
 from ..recovery.verification import Results
+from .report import read_html_path, write_result
 
 if t.TYPE_CHECKING:
     from ..common.step import Task
@@ -79,7 +81,9 @@ def report(task: Task) -> None:
     corrupt = [last_verification.report_findings(name, found) for name, found in faults.items() if found]
     of_numbers = misnumbered.find_problems(results.numberings, has_corruption=bool(corrupt))
     problems = [problem.facts() for problem in (*corrupt, *of_numbers, *_find_unfinished(task))]
-    if path := read_given(task.variables, task._templar).read("eventstore_report"):
+    if not problems:  # otherwise the failure below has them
+        write_result(task, Result())
+    if path := read_html_path(task):
         _write_page(task, path, results, problems)
     if corrupt:
         raise TaskFailure.of(problems, "Corruption was found:")

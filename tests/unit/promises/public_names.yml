@@ -59,7 +59,7 @@ playbook clean_logs: clean_logs_days
 playbook clone: allow_skipped_events backup_name backup_timeout break_lease clone_password eventstore_report
   repository_as_of restore_again restore_discard restore_until stop_cluster stop_wait
 playbook definitions: reset_projections
-playbook drift: ''
+playbook drift: eventstore_report
 playbook fetch_logs: logs_since logs_until support_directory
 playbook full_stop_upgrade: accept_loss allow_skipped_events break_lease eventstore_report lost release_hold
   stop_cluster stop_wait upgrade_accept upgrade_from upgrade_ignore_projections upgrade_shortest

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Shortens the diff of a host's first deployment, in which hundreds of added lines would hide the configuration.
+"""Shortens the diff of a deployment, in which hundreds of lines of new files would hide what changes.
 
 Only additions are summarised. Whatever replaces or removes something keeps its full diff.
 """
@@ -51,13 +51,14 @@ def list_diffs(result: t.Mapping[str, t.Any]) -> list[Diff]:
     return diff if isinstance(diff, list) else [diff]
 
 
-def shorten(host: str, steps: t.Iterable[Step], *, shows_configuration: bool) -> list[Diff]:
+def shorten(host: str, steps: t.Iterable[Step], *, shows_configuration: bool, is_new_host: bool = True) -> list[Diff]:
     """Return the diffs to show in full, and then a summary of the others with one line for each subject."""
+    is_addition = _only_adds if is_new_host else _only_creates_files
     kept = []
     added: dict[str, list[str]] = {}
     for step in steps:
         for diff in list_diffs(step.result):
-            if (shows_configuration and step.is_reviewed) or not _only_adds(step, diff):
+            if (shows_configuration and step.is_reviewed) or not is_addition(step, diff):
                 kept.append(diff)
             else:
                 added.setdefault(step.subject.value, []).extend(_name_additions(step, diff))
@@ -75,6 +76,14 @@ def _only_adds(step: Step, diff: Diff) -> bool:
     if step.module == "es_service":  # its diff also has the old state, and the old unit under its path if there is one
         return f"{step.result.get('unit')}:" not in diff["before"].splitlines()
     return not diff.get("before") and bool(diff.get("after"))
+
+
+def _only_creates_files(step: Step, diff: Diff) -> bool:
+    """Do as ``_only_adds`` for a deployed host, where a start or a first firewall changes what clients see."""
+    if step.module == "es_service":
+        return f"{step.result.get('unit')}:" in diff["after"].splitlines() and _only_adds(step, diff)
+    is_file = step.module != "es_distribution" and "before_header" in diff
+    return is_file and step.subject is not Subject.FIREWALL and _only_adds(step, diff)
 
 
 def _name_additions(step: Step, diff: Diff) -> list[str]:

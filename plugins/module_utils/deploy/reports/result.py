@@ -59,7 +59,7 @@ def render(run: Run, result: Result, *, time: str, is_finished: bool, complete: 
         "dry_run": run.is_dry_run,
         "verdict": judge(result, is_finished=is_finished),
         "healthy": result.is_healthy,
-        "errors": list(map(complete, dict.fromkeys(result.errors))),
+        "errors": list(dict.fromkeys(map(complete, result.errors))),
         "problems": problems,
         "due": [{"playbook": due.playbook, "reason": due.reason, "hosts": list(due.hosts)} for due in result.due],
         "summary": list(map(complete, result.lines)),

@@ -19,6 +19,7 @@ import os
 import typing as t
 from pathlib import Path
 
+from ...common import masked_settings
 from ...common.dry_runs import read_only
 from ...common.errors import (
     ConfigError,
@@ -37,7 +38,7 @@ from ...service.providers import systemd
 from ..repository import continuous_note
 from ..repository import settings as repository_settings
 from . import calendar, mismatches, results, timers, units
-from .settings import KEPT, SCHEDULES, SOURCES, has_single_node, keep_jobs
+from .settings import KEPT, PUBLIC, SCHEDULES, SOURCES, has_single_node, keep_jobs
 
 
 class Request(t.NamedTuple):
@@ -132,7 +133,7 @@ def apply(request: Request, *, check: bool) -> Outcome | None:
         jobs=[job for job in units.JOBS if f"{request.name}-{job}.timer" in {*kept_timers, *texts}],
         next_runs=_find_next_runs(request.name, read, found, steps),
         protection=_describe_protection(jobs),
-        diffs=[_build_diff(path, change) for path, change in changes.items()],
+        diffs=[_build_diff(path, change, request.config) for path, change in changes.items()],
         warnings=[*warnings, *_warn_of_steps(request.name, steps, found)],
     )
 
@@ -395,10 +396,7 @@ def _warn_of_steps(name: str, steps: Steps, found: t.Mapping[str, timers.Unit]) 
             yield f"The job {job} has not finished, and is stopped because it is no longer scheduled"
 
 
-def _build_diff(path: str, change: Change) -> dict[str, str]:
-    before, after = (_mask_settings(path, text) for text in change)
-    return {"before_header": path, "after_header": path, "before": before, "after": after}
-
-
-def _mask_settings(path: str, text: str | None) -> str:
-    return (text or "") if path.startswith(str(systemd.UNITS)) else "(settings)\n" if text else ""
+def _build_diff(path: str, change: Change, config: str) -> dict[str, str]:
+    if path == config:
+        return masked_settings.build_diff(path, change.before, change.after, PUBLIC)
+    return {"before_header": path, "after_header": path, "before": change.before or "", "after": change.after or ""}

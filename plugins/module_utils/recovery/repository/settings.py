@@ -34,6 +34,12 @@ VARIABLES = (LOCATION, REMOTES, PASSPHRASE, ENCRYPTION, BANDWIDTH, KEEP_DAYS, EN
 _PROXIES = ("http_proxy", "https_proxy", "no_proxy")
 # The environment variables from which rclone takes a proxy and the CAs that it trusts.
 NETWORK_VARIABLES = (*_PROXIES, *map(str.upper, _PROXIES), "SSL_CERT_FILE", "SSL_CERT_DIR", "AWS_CA_BUNDLE")
+# The settings that a diff may show. Any other option of a remote, and any other variable, can be a secret.
+PUBLIC = (
+    *("format", "location", "bandwidth", "keep_days", "ids.*"),
+    *(f"remotes.*.{option}" for option in ("type", "provider", "region", "endpoint", "storage_class", "host", "port")),
+    *(f"environment.{name}" for name in NETWORK_VARIABLES),
+)
 # Other flags of rclone, such as a filter, could make it skip files and report success.
 _TLS_FLAGS = ("RCLONE_CA_CERT", "RCLONE_CLIENT_CERT", "RCLONE_CLIENT_KEY", "RCLONE_NO_CHECK_CERTIFICATE")
 # The option of the playbooks that read a versioned bucket as it was at a time.

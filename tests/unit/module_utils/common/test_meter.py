@@ -31,6 +31,7 @@ def test_a_line_with_rate_and_time_left_comes_at_least_every_30_seconds(monkeypa
 def test_the_controller_shows_each_step_of_a_module(monkeypatch):
     monkeypatch.setattr(meter, "FIRST_LINE_S", 0.01)
     monkeypatch.setattr(meter, "LINE_S", 0.01)
+    monkeypatch.setattr(meter, "SILENCE_S", 0.01)
     lines = queue.Queue()
     with module_progress.watch("es1", {"es1": {"ansible_connection": "local"}}, lines.put) as environment:
         monkeypatch.setenv(meter.VARIABLE, environment[meter.VARIABLE])
@@ -40,6 +41,18 @@ def test_the_controller_shows_each_step_of_a_module(monkeypatch):
                 meter.advance(MIB)
                 assert any(lines.get(timeout=30).startswith(f"{title}: 1.0 MiB of 4.0 MiB") for _try in range(1000))
     assert read_progress(environment[meter.VARIABLE], 1) == ""
+
+
+def test_a_line_without_news_waits_for_half_a_minute(monkeypatch):
+    idle = f"working: running for 2 s\n{meter.Meter(meter.WORKING, None).news}\n0.0"
+    copied = [f"copying: {size} B\ncopying {size}\n{size}.0" for size in (1, 1, 1, 2)]
+    answers = iter([idle, "", idle, *copied])
+    monkeypatch.setattr(meter, "FIRST_LINE_S", 0)
+    monkeypatch.setattr(meter, "LINE_S", 0.001)
+    monkeypatch.setattr(module_progress, "read_progress", lambda *_asked: next(answers))
+    lines = queue.Queue()
+    with module_progress.watch("es1", {"es1": {"ansible_connection": "local"}}, lines.put):
+        assert [lines.get(timeout=30), lines.get(timeout=30)] == ["copying: 1 B", "copying: 2 B"]
 
 
 @pytest.mark.parametrize("read_only", [True, False])

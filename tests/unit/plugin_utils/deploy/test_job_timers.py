@@ -253,6 +253,20 @@ def test_a_bad_schedule_or_a_missing_secret_changes_nothing(
     assert (run(**NONE)["changed"], systemd.commands, os.listdir(tmp_path / "etc")) == (False, [], [])
 
 
+def test_a_diff_shows_the_retention_but_no_password_and_no_command(run: Run) -> None:
+    def name_secrets(word: str) -> dict[str, str]:
+        commands = {f"eventstore_backup_{name}": f"{word}-{name}" for name in ("send", "list", "heartbeat")}
+        return {**WEEKLY, **commands, "eventstore_admin_password": f"{word}-password"}
+
+    added = run(**name_secrets("hush"), eventstore_backup_keep="417")["diff"]
+    (changed,) = run(check=True, **name_secrets("hush-new"), eventstore_backup_keep="3")["diff"]
+    before, after = (set(changed[side].splitlines()) for side in ("before", "after"))
+    assert "keep: 417" in before
+    masked = {f"{name}: ******** (new value)" for name in ("send", "list", "heartbeat", "password")}
+    assert after - before == {"keep: 3", *masked}
+    assert "hush" not in str([added, changed, run(**NONE)["diff"]])
+
+
 def test_the_secrets_are_private_and_go_with_the_last_timer(
     tmp_path_factory: pytest.TempPathFactory, tmp_path: Path, run: Run, systemd: Systemd, monkeypatch
 ) -> None:
@@ -261,7 +275,7 @@ def test_the_secrets_are_private_and_go_with_the_last_timer(
     added = run(**WEEKLY)
     assert [path.stat().st_mode & 0o777 for path in (config, tmp_path / BACKUP)] == [0o600, 0o644]
     shown = {each["after_header"]: (each["before"], each["after"]) for each in added["diff"]}
-    assert shown[str(config)] == ("", "(settings)\n")
+    assert (shown[str(config)][0], "\npassword: ********\n" in shown[str(config)][1]) == ("", True)
     assert shown[str(tmp_path / BACKUP)] == ("", (tmp_path / BACKUP).read_text())
     (tmp_path / f"stamp-{SCAVENGE}").unlink()
     systemd.commands.clear()

@@ -264,7 +264,8 @@ def test_a_node_that_works_on_opening_is_not_cut_off(monkeypatch: pytest.MonkeyP
 
 def test_only_new_progress_of_a_module_counts(monkeypatch: pytest.MonkeyPatch) -> None:
     lines: queue.Queue[str] = queue.Queue()
-    answers = iter(["opening\n1.5", "opening\n1.5", "", "opening\n2.5", "opening\n2.5"])
+    answers = iter([f"opening\nopening 0\n{mark}" if mark else "" for mark in (1.5, 1.5, None, 2.5, 2.5)])
+    monkeypatch.setattr(meter, "SILENCE_S", 0)
     monkeypatch.setattr(meter, "FIRST_LINE_S", 0)
     monkeypatch.setattr(meter, "LINE_S", 0.001)
     monkeypatch.setattr(module_progress, "read_progress", lambda *_asked: next(answers))

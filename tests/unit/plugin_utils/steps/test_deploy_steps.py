@@ -478,6 +478,33 @@ def test_only_site_shortens_the_diff_of_a_new_host_for_a_person(
     assert result["diff"] == [short if is_short else diff]
 
 
+@pytest.mark.parametrize(
+    ("machine", "changes", "pid", "reasons"),
+    [
+        ({}, {"restart_options": ["StatsPeriodSec"]}, 7, ["StatsPeriodSec would change"]),
+        ({}, {"restart_options": ["StatsPeriodSec"]}, None, []),
+        ({}, {"restart_options": []}, 7, []),  # a reload is enough
+        (WINDOWS, {"restart_options": []}, 7, ["{path} would be written"]),
+    ],
+)
+def test_a_restart_is_predicted_for_a_running_service_whose_file_would_change(machine, changes, pid, reasons) -> None:
+    host = Host({"running": ["a"]}, machine, playbook="site", cluster_mode="nodes")
+    (node,) = host.variables["preflight_plan"]["hosts"]["node1"]["nodes"]
+    host.answers["config"] = {"changed": True, "files": [{"changed": True, "path": node["config"], **changes}]}
+    host.answers["service"] = {"changed": False, "pid": pid, "restart_needed": []}
+    predicted = host.run("deploy_services.predict_restarts")
+    assert predicted.get(node["service"], []) == [reason.format(path=node["config"]) for reason in reasons]
+
+
+def test_a_new_program_of_the_manager_needs_a_restart() -> None:
+    host = Host({"running": ["a"]}, playbook="site")
+    manager = host.variables["preflight_plan"]["hosts"]["node1"]["manager"]
+    host.answers["distribution"] = {"changed": True, "programs": [manager["program"]]}
+    host.answers["service"] = {"changed": False, "pid": 7, "restart_needed": ["an earlier reason"]}
+    predicted = host.run("deploy_services.predict_restarts")
+    assert predicted[manager["service"]] == [f"{manager['program']} would be replaced", "an earlier reason"]
+
+
 def run_named_task(monkeypatch: pytest.MonkeyPatch, host: Host, result: Values, role: str = "distribution") -> Values:
     """Run es_distribution as a task of this role."""
     Host.present, task = host, MagicMock(action="eventstore.cluster.es_distribution", check_mode=False)

@@ -34,7 +34,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import r
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service import service_calls
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import promote, summary
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import promote, report, summary
 from tests.doubles import sites as two_sites
 from tests.doubles.sites import FIRST, SECOND, look_at
 from tests.doubles.steps import make_task
@@ -329,6 +329,7 @@ class Promotion:
         self.called = mock.Mock()  # stands for a function on a host
         self.answers: list[dict[str, str]] = []  # the states in each sweep; the last one stays
         monkeypatch.setattr(promote, "show", self.shown.append)
+        monkeypatch.setattr(report, "show", self.shown.append)
         monkeypatch.setattr(promote, "ClusterPoller", lambda endpoints, *_more: lambda: self._sweep(endpoints))
         monkeypatch.setattr(promote, "report", lambda _cluster: {"members": []})
         monkeypatch.setattr(promote.fence, "describe", lambda _task: [])

@@ -67,14 +67,14 @@ def test_which_services_are_restarted(
 
 
 def test_a_run_with_nothing_to_restart_prints_one_summary(others: mock.Mock) -> None:
-    assert plan(others, IDLE).is_shown
+    assert plan(others, IDLE).is_deferred
     assert restart.conclude(make()) == {"skipped": True}
     restart.conclude(make(hostvars={"es1": {"services_results": {"changed": True}, "preflight_look": FULL}, "es2": {}}))
     assert "NOT where the disk is full" in others.finish.call_args.args[1].done
 
 
 def test_a_restart_ends_with_a_wait_for_stability(others: mock.Mock) -> None:
-    assert not plan(others, PENDING).is_shown
+    assert not plan(others, PENDING).is_deferred
     restart.conclude(make())
     assert others.finish.call_args.args[1] == summary.Ending(done="restarted, where that was needed,", settle_s=5)
 

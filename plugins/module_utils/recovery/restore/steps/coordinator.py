@@ -494,11 +494,10 @@ class RestoreCoordinator:
         is_chosen = run.host == run.find_host_with_nodes(request.hosts)
         return is_only_on_controller and is_chosen and self._transfers.keep_backup(run.nodes[0])
 
-    def summarize(self) -> None:
+    def summarize(self) -> list[str]:
         """Say which database the cluster now has, up to which event, and where later events are."""
         source = self._run.plan.source or self._read_restored_log()
-        for line in outcome.format_summary(self._run, source["kept"] if source else None, move_aside.now()):
-            self._run.hosts.show(line)
+        return outcome.format_summary(self._run, source["kept"] if source else None, move_aside.now())
 
     def _read_restored_log(self) -> Offer | None:
         """Describe the log of this host's node up to the end of the restore, for a run that has needed no source."""

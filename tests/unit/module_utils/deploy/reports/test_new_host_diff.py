@@ -50,6 +50,18 @@ def test_each_subject_has_one_line():
     ]
 
 
+def test_on_a_deployed_host_only_new_files_are_summarised():
+    started = Step(
+        "es_service", Subject.SERVICES, {"unit": UNIT, "diff": {"before": "es:\nno\n", "after": "es:\nup\n"}}
+    )
+    shown = [install(), CONFIGURATION, started, write("", Subject.FIREWALL, "/etc/rules")]
+    shown.append(write("", Subject.TIMERS, "/etc/es/jobs.json", before="keep: 417\n"))
+    steps = [*shown, start(), write("", Subject.TIMERS, "/units/a", "/units/b")]
+    *kept, summary = shorten("es2", steps, shows_configuration=True, is_new_host=False)
+    assert len(kept) == len(shown)
+    assert summary["prepared"].splitlines()[1:] == [f"+ the services: {UNIT}", "+ the timers: /units/a, /units/b"]
+
+
 def test_the_first_host_shows_its_configuration():
     shown, summary = shorten("es1", [CONFIGURATION, start()], shows_configuration=True)
     assert shown == CONFIGURATION.result["diff"][0]

@@ -143,6 +143,12 @@ def test_the_values_of_variables_stay_secret(host: Systemd) -> None:
     assert (host.units / "es.env").stat().st_mode & 0o777 == 0o600
 
 
+def test_a_diff_shows_the_value_of_an_option_that_is_no_secret(host: Systemd) -> None:
+    secrets = {"EVENTSTORE_CERTIFICATE_PASSWORD": "hush", "EVENTSTORE_CLUSTER_DNS": "https://me:hush@example.org"}
+    shown = host.install(environment={"EVENTSTORE_STATS_PERIOD_SEC": "60", **secrets}).after
+    assert ('EVENTSTORE_STATS_PERIOD_SEC="60"' in shown, "hush" in shown) == (True, False)
+
+
 @pytest.mark.parametrize(("line", "restarts"), [("OOMPolicy=stop\n", False), ("User=other\n", True)])
 def test_only_a_directive_of_the_process_requires_a_restart(
     host: Systemd, monkeypatch: pytest.MonkeyPatch, line: str, restarts: bool
