@@ -4,6 +4,6 @@
 - name: Record the end of the restore
   eventstore.cluster.es_step: {run: restore.finish}
 
-- name: Say what was restored
+- name: Show the cluster, and say what was restored
   eventstore.cluster.es_step: {run: restore.summarize}
   run_once: true

@@ -123,7 +123,7 @@ def _warn(task: Task, _run: RestoreRun) -> None:
 def _conclude(task: Task, run: RestoreRun) -> None:
     """Say on which hosts a real run would restore the data."""
     hosts = run.request.hosts
-    report.tell(task, lines=format_play_outcome(run.cluster, "restored", hosts, hosts, check=True))
+    report.end_dry_run(task, format_play_outcome(run.cluster, "restored", hosts, hosts, check=True), hosts)
 
 
 def _relay(task: Task, run: RestoreRun) -> None:
@@ -160,12 +160,14 @@ def review(task: Task) -> None:
 
 
 def wait(task: Task) -> StepResult:
-    """Wait until all nodes are in sync, and show the cluster with the advice, which says how to undo the restore."""
+    """Wait until all nodes are in sync, and prepare the summary with the advice, which says how to undo the restore."""
     run = restore_host.open_run(task)
     advice = restore_host.make_coordinator(task, run).advise()
     resumed = "restored by the interrupted run, and started with all events written since,"
     done = "restored" if run.plan.must_replace else resumed
-    ending = summary.Ending(done=done, lines=advice["to_do"], operation=advice, sets_login=not run.request.other_hosts)
+    ending = summary.Ending(
+        done=done, lines=advice["to_do"], operation=advice, sets_login=not run.request.other_hosts, is_deferred=True
+    )
     try:  # with a quorum alone, the last node could still be copying data
         return summary.finish(task, ending).to_result()
     except TaskFailure as failure:
@@ -187,7 +189,8 @@ def finish(task: Task) -> StepResult:
 
 
 def summarize(task: Task) -> None:
-    """Say what was restored."""
+    """Show the cluster, what was restored, and then the advice."""
     run = restore_host.open_run(task)
-    if not run.request.other_hosts:
-        restore_host.coordinate(task, run, "summarize")
+    with restore_host.report_failures():
+        lines = [] if run.request.other_hosts else restore_host.make_coordinator(task, run).summarize()
+    summary.show(task, lines=lines)

@@ -118,6 +118,17 @@ def test_what_is_returned(es_config, path):
     assert "EVENTSTORE_INTIP: not known to the server; write EVENTSTORE_INT_IP" in result["ignored"][0]
 
 
+def test_only_changed_options_that_no_reload_takes_need_a_restart(es_config):
+    def write(**options):
+        return es_config(version="24.10.14", exclusive=True, options={"Insecure": True, **options})["restart_options"]
+
+    assert write(StatsPeriodSec=60, LogLevel="Warning") == []  # a new file
+    assert write(StatsPeriodSec=60, LogLevel="Debug") == []
+    assert write(LogLevel="Debug") == ["StatsPeriodSec"]
+    assert write(LogLevel="Debug", StatsPeriodSec=30) == []  # the default
+    assert write() == ["LogLevel"]
+
+
 def test_nothing_is_shadowed_by_the_file_itself(es_config, path):
     path.write_text("ClusterSize: 3\nclustersize: 5\n")
     result = es_config(exclusive=False, options={}, environment={"EVENTSTORE_CONFIG": "/other"})

@@ -10,13 +10,14 @@ import typing as t
 from dataclasses import replace
 from pathlib import Path
 
+from ...common import masked_settings
 from ...common.dry_runs import read_only
 from ...common.errors import Playbook, Remedy, StorageError, end_sentence
 from ...common.secret import require_decrypted
 from ...host.files import atomic
 from ..backup import mounts
 from . import layout, rclone, rclone_setup, storage
-from .settings import ENVIRONMENT, LOCATION, NEW_REPOSITORY, PASSPHRASE, STORAGE, Settings, load
+from .settings import ENVIRONMENT, LOCATION, NEW_REPOSITORY, PASSPHRASE, PUBLIC, STORAGE, Settings, load
 
 _MODE = 0o600
 
@@ -276,10 +277,10 @@ def _refresh_directories(root: Path) -> None:
 
 def _store(wanted: Settings, path: Path, *, check: bool) -> dict[str, str]:
     """Replace the host's settings, except in a dry run, and return a diff without secrets."""
-    shown = {"before": "(settings)\n" if path.exists() else "", "after": f"(settings for {wanted.location})\n"}
+    before = path.read_text(encoding="utf-8", errors="replace") if path.is_file() else None
     if not check:
         atomic.write(path, wanted.to_text().encode(), mode=_MODE)
-    return {"before_header": str(path), "after_header": str(path), **shown}
+    return masked_settings.build_diff(str(path), before, wanted.to_text(), PUBLIC)
 
 
 def _can_write(files: rclone.Rclone) -> bool:

@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
     format_restart_table,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import findings
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.admin_login import AdminLogin
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_line import CommandLine
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.step import Task
@@ -195,6 +196,20 @@ def test_only_an_unchanged_site_does_not_wait_for_the_cluster_to_settle(
 ):
     ended(healthy(), {"host2": {REGISTERED: {"changed": changed}}}, known={"preflight_playbook": playbook}, **given)
     assert [each["settle"] for each in asked] == [expected]
+
+
+def test_a_deferred_summary_comes_last_with_the_result_before_the_advice(ended, shown, monkeypatch, tmp_path):
+    monkeypatch.setattr("ansible.constants.DEFAULT_LOCAL_TMP", str(tmp_path))
+    assert ended(healthy(), is_shown=True, is_deferred=True, done="restored", lines=["To undo it: ..."])[2] == []
+    hostvars = {host: {} for host in ("host1", "host2", "host3")}
+    steps.run_step("summary.show", describe(hostvars, {}), lines=["Last restored event: 0@a"])
+    last = ["orders: restored on host1, host2, host3", "Last restored event: 0@a", "To undo it: ..."]
+    assert [text for text, _colour in shown[-3:]] == last
+
+
+def test_a_failure_is_not_deferred(ended):
+    with pytest.raises(TaskFailure, match="too late"):
+        ended(healthy(), is_shown=False, is_deferred=True, failure="too late")
 
 
 def test_advice_stays_and_a_pending_restart_brings_the_table(ended):

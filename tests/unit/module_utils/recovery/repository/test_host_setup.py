@@ -261,7 +261,8 @@ def test_working_settings_are_replaced_only_by_proved_ones(host: Host) -> None:
     with pytest.raises(StorageError, match="refused"):
         host.set_up(forgets=True)
     host.wanted = replace(host.wanted, keep_days=1)
-    assert host.set_up(check=True).diff["before"] == "(settings)\n"
+    diff = host.set_up(check=True).diff
+    assert set(diff["after"].splitlines()) - set(diff["before"].splitlines()) == {"keep_days: 1"}
     host.refused = "delete"
     with mock.patch.object(rclone.Rclone, "write"), pytest.raises(StorageError, match="read back"):
         host.set_up()
