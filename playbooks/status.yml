@@ -4,7 +4,7 @@
 # On machines that it can reach over ssh, it also finds out why nodes do not run, whether all have the same database, and whether another service would start
 # a node at the next boot. It waits 12 s for a machine, and names those that it could not look at. In a migration, it also looks at the other cluster, and
 # names the phase. It also fails while a replaced or leaving host, or the old site of a failover, runs a node apart from the cluster.
-#   -e eventstore_report=FILE.html   also writes an HTML report, as site, rolling_restart and upgrades do
+#   -e eventstore_report=FILE.html   also writes an HTML report, as site, rolling_restart and upgrades do; with FILE.json, the result as data
 #   -e status_fail=false             succeeds even if the cluster is not healthy, or backups fail
 #   -e status_require_backups=true   also demands a schedule and a recent backup; false ignores the backups
 #   eventstore_admin_password        also looks at disks, projections and subscriptions, and compares the options of the running nodes with the plan

@@ -19,10 +19,12 @@ from ...module_utils.config import filter_state
 from ...module_utils.deploy.deployed.following import follow_addresses
 from ...module_utils.deploy.drift import find_drift
 from ...module_utils.deploy.plan.starts import compute_effective_options
+from ...module_utils.deploy.reports.result import Result, derive_due
 from ..common.action import TaskFailure
 from ..common.passwords import warn_of_undefined
 from ..common.terminal import show
 from ..deploy import access, own_variables
+from . import report
 
 if t.TYPE_CHECKING:
     from ...module_utils.cluster.gossip.view import Target
@@ -42,7 +44,7 @@ def check_planned(task: Task) -> StepResult:
     found = compare(task)
     is_as_planned = not found.problems and len(found.compared) == len(nodes.list_database_nodes(task.plan["endpoints"]))
     if is_as_planned:
-        _show(found)
+        _show(task, found)
     return {"is_as_planned": is_as_planned}
 
 
@@ -53,12 +55,18 @@ def check_deployed(task: Task) -> None:
     found = compare(task)
     if found.problems:
         of_hosts = (problem for look in looks.values() for problem in look.get("problems", ()))
-        raise TaskFailure.of([*(each for each in of_hosts if each["code"] == own_variables.CODE), *found.problems])
-    _show(found)
+        problems = [*(each for each in of_hosts if each["code"] == own_variables.CODE), *found.problems]
+        failure = TaskFailure.of(problems)
+        due = derive_due(problems, task.plan["hosts"])
+        report.write_result(task, Result(problems=problems, due=due, errors=[failure.text]))
+        raise failure
+    _show(task, found)
 
 
-def _show(found: Comparison) -> None:
-    show(f"As planned: {', '.join(found.compared)}")
+def _show(task: Task, found: Comparison) -> None:
+    line = f"As planned: {', '.join(found.compared)}"
+    report.write_result(task, Result(lines=[line]))
+    show(line)
 
 
 def compare(task: Task, silent: t.Container[str] = ()) -> Comparison:

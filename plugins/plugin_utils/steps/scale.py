@@ -30,6 +30,7 @@ from ..deploy import open_projections, scale_choice
 from ..deploy.inventory_plan import make_plan
 from ..recovery import node_logs
 from . import deploy, deploy_services, firewall, summary
+from .report import end_dry_run
 
 if t.TYPE_CHECKING:
     from ...module_utils.config.plan_types import Plan
@@ -273,7 +274,8 @@ def finish(task: Task) -> StepResult | None:
     step, plan = notes.need(STEP), task.plan
     done = f"a cluster of {plan['cluster_size']}"
     if step.action:
-        show(f"{plan['cluster_name']}: would be {done} after the steps above (check mode)")
+        line = f"{plan['cluster_name']}: would be {done} after the steps above (check mode)"
+        end_dry_run(task, [line], task.variables["ansible_play_hosts"])
         return None
     upgrade = Remedy("To finish the upgrade", Playbook("rolling_upgrade", {"upgrade_accept": plan["version"]}))
     lines = [*describe_new_connection(plan), *([str(upgrade)] if step.outdated else [])]

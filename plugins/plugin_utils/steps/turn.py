@@ -48,12 +48,10 @@ class Decision(t.TypedDict, total=False):
 _NOT_NOW: Decision = {"is_now": False, "has_hooks": False}
 
 
-def await_start(task: Task, *, done: str, restarts: bool = False) -> StepResult:
+def await_start(task: Task, *, done: str) -> StepResult:
     """Do as ``await_cluster``. A dry run takes no turns, so it prints its summary here."""
     stopping = schedule.list_needing(task.variables["ansible_play_hosts"])
-    return await_cluster(
-        task, summary.Ending(done=done, stopping=stopping, restarts=restarts, is_shown=task.is_dry_run)
-    )
+    return await_cluster(task, summary.Ending(done=done, stopping=stopping, is_shown=task.is_dry_run))
 
 
 def await_cluster(task: Task, ending: summary.Ending) -> StepResult:

@@ -284,15 +284,18 @@ def enable_projections(task: Task) -> StepResult | None:
 
 
 def conclude(task: Task) -> StepResult | None:
-    """Do as ``enable_projections``. Then wait until the cluster is stable, and show it with what was done."""
+    """Do as ``enable_projections``. Then wait until the cluster is stable, and prepare the summary."""
     run, enabled = UpgradeRun(task), enable_projections(task) or {}
     done = f"{'taken back' if run.goes_back else 'upgraded'} to {run.plan['version']}"
     if task.is_dry_run and run.stops_all and run.previous["endpoints"] != run.plan["endpoints"]:
-        report.outcome(task, done=done)  # the nodes of 5.x still run, and do not answer as later ones do
+        # The nodes of 5.x still run, and do not answer as later ones do.
+        report.end_dry_run(task, report.format_outcome(task, done), run.changing_hosts)
         return None
     if not run.hop:
         done = "checked, with nothing to upgrade,"
-    ending = summary.Ending(settle_s=_STABLE_S, checks_version=not run.pauses, done="" if run.pauses else done)
+    ending = summary.Ending(
+        settle_s=_STABLE_S, checks_version=not run.pauses, done="" if run.pauses else done, is_deferred=True
+    )
     return {**summary.finish(task, ending).to_result(), **enabled}
 
 
