@@ -31,6 +31,7 @@ if t.TYPE_CHECKING:
 
 KEEP = "keep_secrets"
 ADDRESSES = "addresses"  # beside a CA on the controller: those of its cluster, one on each line
+_WILDCARDS = {"0.0.0.0", "::"}
 _UNCHANGED = "Nothing was changed:"
 
 
@@ -60,7 +61,7 @@ def _list_former_addresses(action: Action) -> set[str]:
             deployed += [
                 address.rpartition(":")[0].strip("[]") for address in (node["address"], node["internal"]) if address
             ]
-    return set(filter(is_ip, signed)) or set(filter(is_ip, deployed))
+    return set(filter(is_ip, signed)) or set(filter(is_ip, deployed)) - _WILDCARDS
 
 
 def _list_planned_names(plan: Plan) -> set[str]:
