@@ -3,7 +3,8 @@
 # Starts a new machine in place of a lost one, while clients write. The new machine copies all data from the other nodes.
 #   -e lost=<host>      a machine of the inventory that has a new, empty disk; or one with eventstore_leaving, next to which the inventory has the new one
 #   -e lost=<address>   of a node that is dead for good, if its machine is no longer in the inventory
-# Under systemd, the nodes shut the lost address out until the inventory has it again.
+#   -e destroyed_hosts=<address>   of a lost machine that can never run again, and so needs no ban
+# The nodes ban the lost address until the inventory has it again, or its machine is declared destroyed.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
   vars:

@@ -27,7 +27,10 @@ REMEDIES = {
         Remedy("To stage the inventory's value for a full cluster restart", _SITE),
     ),
 }
-SEEDS = ("Seeds are only used at startup, so no restart is required", Remedy("To update the configuration file", _SITE))
+SEEDS = (
+    "The node has not found its cluster, and reads its seeds only when it starts",
+    Remedy("To restart it with the inventory's seeds", _SITE, Playbook("rolling_restart")),
+)
 # With another directory, the node would begin without its data or build its index again.
 _DATA = frozenset({"Db", "Index"})
 DATA = "Update the inventory to match the node: with the inventory's directory, the node would start without its data"
@@ -37,12 +40,19 @@ _SKIPPED = frozenset({*_FOR_THE_START, *_COMPUTED})
 _DISCOVERY = frozenset({"DiscoverViaDns", "ClusterDns", "ClusterGossipPort"})  # a single node looks for no others
 
 
-def find_drift(planned: Effective, running: t.Sequence[t.Mapping[str, t.Any]], where: str) -> list[Problem]:
-    """A problem for each option that differs. ``running``: the answer of ``GET /info/options``."""
+def find_drift(
+    planned: Effective, running: t.Sequence[t.Mapping[str, t.Any]], where: str, *, has_joined: bool = False
+) -> list[Problem]:
+    """A problem for each option that differs. ``running``: the answer of ``GET /info/options``.
+
+    ``has_joined``: the node has found its cluster, so the seeds with which it started no longer matter.
+    """
     problems = []
     sizes = {str(reported.get("value")) for reported in running if reported.get("name") == "ClusterSize"}
     is_single = sizes == {"1"} and planned.value("ClusterSize") == 1
     skipped = _SKIPPED | _DISCOVERY if is_single else _SKIPPED
+    if has_joined:
+        skipped |= {seeds.OPTION}
     for reported in running:
         name, text = str(reported.get("name")), str(reported.get("value") or "")
         setting = planned.get(name)

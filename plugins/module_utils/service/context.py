@@ -14,10 +14,15 @@ from .states import Part, Step
 
 
 class ShutOut(t.TypedDict):
-    """The addresses to shut out from now on, and the addresses and names of the inventory, which win."""
+    """The bans of a cluster.
 
-    deny: list[str]
+    ``changes``: see ``providers/shut_out.py``. ``admit``: the addresses and names of the inventory, which win.
+    ``ports``: those of the cluster's servers.
+    """
+
+    changes: dict[str, int]
     admit: list[str]
+    ports: list[int]
 
 
 class AsNode(t.NamedTuple):

@@ -32,10 +32,11 @@ Processes = dict[str, t.Optional[str]]
 
 
 class Typed(t.NamedTuple):
-    """What the operator has said: the hosts or addresses that are ``lost``, and the cluster whose writes may stop."""
+    """The operator's options lost, stop_cluster and destroyed_hosts."""
 
     lost: t.Sequence[str] = ()
     stop_cluster: str = ""
+    destroyed: t.Sequence[str] = ()
 
 
 def choose(
@@ -51,7 +52,9 @@ def choose(
         refusals = holds.find_foreign_holds(nodes, conversion.PLAYBOOK, is_other_run_here)
         refusals = refusals or conversion.check_way(plan, gossip, way, lost=lost, confirmed=typed.stop_cluster)
     else:
-        refusals = scaling.check_scaling(plan, gossip, nodes, lost=lost, confirmed=typed.stop_cluster, looks=looks)
+        refusals = scaling.check_scaling(
+            plan, gossip, nodes, lost=lost, confirmed=typed.stop_cluster, looks=looks, destroyed=typed.destroyed
+        )
     outdated = scaling.list_outdated_machines(plan, gossip, nodes) if lost else []
     if problems := _check_hosts(gossip, plan, looks, refusals, is_half_upgraded=bool(outdated)):
         raise TaskFailure.of(problems)

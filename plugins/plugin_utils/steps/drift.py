@@ -12,6 +12,7 @@ from ansible.utils.display import Display
 
 from ...module_utils.cluster.admin import nodes
 from ...module_utils.cluster.admin.client import Admin
+from ...module_utils.cluster.gossip import members
 from ...module_utils.common.errors import GossipError, ProblemFacts
 from ...module_utils.common.untrusted_input import parse_json
 from ...module_utils.common.versions import is_release
@@ -93,7 +94,8 @@ def _find_differences(task: Task, targets: list[Target], compared: list[str]) ->
     plan, login, trust = task.plan, task.login, task.load_trust(task.plan["tls"])
     named = {f"{host}/{node['name']}": node for host, machine in plan["hosts"].items() for node in machine["nodes"]}
     admin = Admin.of(targets, trust, login.user, login.password)
-    targets = _drop_other_version(targets, Admin(trust), plan["version"])
+    infos = _read_infos(targets, Admin(trust))
+    targets = _drop_other_version(targets, infos, plan["version"])
     unplanned = access.list_unplanned_options(task)
     for target, answer in zip(targets, admin.get(targets, "/info/options")):
         if answer.status == 401:
@@ -101,14 +103,19 @@ def _find_differences(task: Task, targets: list[Target], compared: list[str]) ->
         if answer.status == 200:
             compared.append(target.name)
             running = [option for option in parse_json(answer.body) if option.get("name") not in unplanned]
-            yield from find_drift(compute_effective_options(plan["version"], named[target.name]), running, target.name)
+            planned = compute_effective_options(plan["version"], named[target.name])
+            has_joined = members.has_joined(str(infos.get(target.name, {}).get("state")))
+            yield from find_drift(planned, running, target.name, has_joined=has_joined)
     yield from access.compare(task, login, [target for target in targets if target.name in compared])
 
 
-def _drop_other_version(targets: list[Target], anonymous: Admin, version: str) -> list[Target]:
+def _read_infos(targets: list[Target], anonymous: Admin) -> dict[str, t.Any]:
+    """Map the name of each node that answers to its version and state."""
+    answers = zip(targets, anonymous.get(targets, "/info"))
+    return {target.name: parse_json(info.body) for target, info in answers if not info.error}
+
+
+def _drop_other_version(targets: list[Target], infos: t.Mapping[str, t.Any], version: str) -> list[Target]:
     """During an upgrade, return only the nodes of the planned version: the others have other defaults."""
-    planned = []
-    for target, info in zip(targets, anonymous.get(targets, "/info")):
-        if not info.error and is_release(str(parse_json(info.body)["esVersion"]), version):
-            planned.append(target)
-    return planned or targets
+    planned = [name for name, info in infos.items() if is_release(str(info["esVersion"]), version)]
+    return [target for target in targets if target.name in planned] or targets

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Chooses, checks and records what keeps a lost site or a replaced host out.
+"""Chooses, checks and records what keeps a lost site out.
 
 The record is the file ``fence.json`` in ``eventstore_config_dir``. Certificates and configuration follow it.
 """
@@ -15,9 +15,8 @@ from ...module_utils.common.errors import Again, ConfigError, Problem, Remedy, S
 from ...module_utils.common.http import names
 from ...module_utils.config.certificates.sets import is_accepted
 from ...module_utils.config.state_types import Fence, HostStates, get_host_state
-from ...module_utils.deploy.fence import choosing, firewall, host_work, keeping, record, replaced, report
+from ...module_utils.deploy.fence import choosing, firewall, host_work, keeping, record, report
 from ...module_utils.deploy.plan.host_addresses import list_machine_addresses
-from ...module_utils.deploy.plan.services import build_service_entries
 from ...module_utils.recovery.jobs.settings import find_certificate_files
 from ..common.playbook_options import read_given
 from ..common.remote import notes
@@ -176,20 +175,6 @@ def remove(task: Task) -> StepResult | None:
         return None
     return _report_change(
         task.call(host_work.replace_record, task.host_plan["config_dir"], None, check=task.is_dry_run)
-    )
-
-
-def shut_out(task: Task) -> StepResult | None:
-    """Let the units deny the addresses in the option lost and those that other hosts deny, unless they are planned."""
-    lost = read_given(task.variables, task._templar).read("lost")
-    for warning in replaced.warn_of_names(task.plan, lost):
-        task.warn(warning)
-    change = replaced.plan_change(task.plan, fences.collect_looks(task), lost)
-    if not change:
-        return None
-    services = [entry["name"] for entry in build_service_entries(task.host_plan)]
-    return _report_change(
-        task.call(host_work.deny_addresses, services, task.plan["provider"], change, check=task.is_dry_run)
     )
 
 

@@ -29,7 +29,7 @@ from ..common.terminal import show
 from ..deploy import open_projections, scale_choice
 from ..deploy.inventory_plan import make_plan
 from ..recovery import node_logs
-from . import deploy, deploy_services, firewall, summary
+from . import bans, deploy, deploy_services, firewall, summary
 from .report import end_dry_run
 
 if t.TYPE_CHECKING:
@@ -94,7 +94,7 @@ def choose(task: Task) -> StepResult:
     """Ask the nodes, and print the remaining steps or refuse. Return the hosts that each task concerns."""
     gossip, given = ask_nodes(task, await_election=True), read_given(task.variables, task._templar)
     confirmed = task.plan["cluster_name"] if task.is_dry_run else given.read("stop_cluster") or ""
-    typed = scale_choice.Typed(given.read("lost"), confirmed)
+    typed = scale_choice.Typed(given.read("lost"), confirmed, given.read("destroyed_hosts"))
     step = scale_choice.choose(gossip, task.plan, task.preflight_results, _read_logs(task), typed)
     open_projections.require_closed(task, task.plan)
     notes.keep(STEP, step)
@@ -275,8 +275,8 @@ def finish(task: Task) -> StepResult | None:
     done = f"a cluster of {plan['cluster_size']}"
     if step.action:
         line = f"{plan['cluster_name']}: would be {done} after the steps above (check mode)"
-        end_dry_run(task, [line], task.variables["ansible_play_hosts"])
+        end_dry_run(task, [line, *bans.describe(task)], task.variables["ansible_play_hosts"])
         return None
     upgrade = Remedy("To finish the upgrade", Playbook("rolling_upgrade", {"upgrade_accept": plan["version"]}))
-    lines = [*describe_new_connection(plan), *([str(upgrade)] if step.outdated else [])]
+    lines = [*describe_new_connection(plan), *bans.describe(task), *([str(upgrade)] if step.outdated else [])]
     return _await(task, step.after, summary.Ending(done=done, lines=lines))

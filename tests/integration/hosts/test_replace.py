@@ -76,9 +76,13 @@ def test_a_new_host_replaces_a_lost_one_which_stays_shut_out(cluster: Cluster) -
     until("n3 is missed", lambda: '"isAlive":false' in cluster.ask("n1", "/gossip").replace(" ", ""))
     events.append(cluster.write())
 
+    outrank = "systemctl set-property system.slice IPAddressAllow=192.168.1.0/24"
+    cluster.run("n2", outrank)
     cluster.choose_hosts("n1", "n2", "n4")
     cluster.rehearse("replace", "-e", f"lost={LOST}")
     assert cluster.list_denying() == cluster.names  # n1 and n2 have not restarted
+    assert [name for name in cluster.names if f"ban-{UNIT}" in cluster.run(name, "nft list tables")] == ["n2"]
+    assert [name for name in cluster.names if LOST in cluster.run(name, f"cat {CONFIG}/database.y*ml")] == []
     assert len({cluster.run(name, f"cat {CONFIG}/cluster.secrets") for name in cluster.names}) == 1
     stored = cluster.ask("n4", "/streams/orders/0/forward/9?embed=body", "-H Accept:application/json")
     assert [event for event in events if event not in stored] == []

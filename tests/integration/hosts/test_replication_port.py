@@ -108,7 +108,7 @@ def test_a_cluster_of_an_earlier_release_gets_the_table_while_it_runs_and_keeps_
     assert [cluster.reaches(2, 1), cluster.reaches(2, 3), cluster.reaches(1, 2)] == [True] * 3
     assert not any(cluster.reaches(4, number) for number in cluster.members)
 
-    for verb in ("restart", "reload"):  # each flushes all tables
+    for verb in ("start", "restart", "reload", "stop"):  # each flushes all tables
         cluster.run(1, f"systemctl {verb} nftables")
         until("systemd is idle", lambda: not cluster.run(1, "systemctl list-jobs --no-legend"))
         assert cluster.list_protected() == [1, 2, 3]

@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.replicat
     Table,
     render_removal,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.ban_table import BanTable
 
 _HAS_TOOLS = all(map(shutil.which, ("nft", "ip", "unshare", "nsenter")))
 UNSHARE = ("unshare", "--net")
@@ -132,3 +133,14 @@ def test_a_new_table_replaces_the_old_one(pair: Pair) -> None:
     host.load(ORDERS._replace(sources=["10.0.0.9"]))
     assert outside.reaches("10.0.0.9", "10.0.0.1")
     assert not outside.reaches("10.0.0.2", "10.0.0.1")
+
+
+def test_a_banned_host_loses_only_the_ports_of_the_cluster_in_both_directions(pair: Pair) -> None:
+    host, outside = pair
+    host.run("nft", BanTable("es-orders-database", ["10.0.0.9", "fd00::9"], [1112, 1113]).loader.script)
+    for network in ("10.0.0.", "fd00::"):
+        own, peer, banned = (f"{network}{number}" for number in (1, 2, 9))
+        assert [outside.reaches(banned, own, port) for port in (1112, 1113, 1212)] == [False, False, True]
+        assert [host.reaches(own, banned, port) for port in (1112, 1113, 1212)] == [False, False, True]
+        assert outside.reaches(peer, own)
+        assert host.reaches(own, peer)

@@ -35,7 +35,7 @@ def load(unit: str) -> dict | None:
     files = [paths[0], *sorted((WORLD / "etc" / f"{unit}.d").glob("*.conf"))]
     texts, written = [path.read_text() for path in files], max(path.stat().st_mtime_ns for path in files)
     settings: dict[str, list[str]] = {}
-    for line in "\n".join(texts).splitlines():
+    for line in "\n".join(texts).replace("\\\n", " ").splitlines():
         if not line or line[0] in "#[":
             continue
         name, _equals, value = line.partition("=")

@@ -65,9 +65,12 @@ def test_no_host_is_visited_for_a_stop_or_after_preflight(arguments: dict[str, o
 def test_a_playbook_passes_on_the_hosts_that_leave_or_were_replaced(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(es_service, "is_ours", lambda _task: True)
     monkeypatch.setattr(es_service.findings, "recall_verdict", lambda _plan: SimpleNamespace(given_up=["10.0.0.8"]))
-    hosts = {f"es{n}": {"int_ip": f"10.0.0.{n}", "ext_ip": "", "nodes": [], "leaving": n == 2} for n in (1, 2)}
-    hostvars = {"es1": {"preflight_look": {"deployed": {"shut_out": ["10.0.0.9"]}}}}
+    hosts = {
+        f"es{n}": {"int_ip": f"10.0.0.{n}", "ext_ip": "", "nodes": [], "manager": None, "leaving": n == 2}
+        for n in (1, 2)
+    }
+    hostvars = {"es1": {"preflight_look": {"deployed": {"ban_changes": {"10.0.0.9": 1}, "nodes": [], "managers": []}}}}
     arguments = {"state": "stopped", "cluster": {"endpoints": [{"host": "es1"}]}}
     (only,) = run(arguments, hostvars=hostvars, preflight_plan={"hosts": hosts})
     assert only.gone == ["10.0.0.2"]
-    assert only.shut_out == {"deny": ["10.0.0.8", "10.0.0.9"], "admit": ["10.0.0.1"]}
+    assert only.shut_out == {"changes": {"10.0.0.8": 1, "10.0.0.9": 1}, "admit": ["10.0.0.1"], "ports": []}

@@ -45,15 +45,16 @@ TABLES: dict[tuple[str, ...], tuple[list[Variables], list[Variables]]] = {
     **{(name, "requirements.check", "preflight_certificates"): ([{}], []) for name in ("site", "rolling_upgrade")},
     # The ban. Also a run with no step left must set it: the one before may have lacked the address.
     **{
-        (name, "fence.shut_out"): (
+        (name, "bans.shut_out"): (
             [
                 scaling(),
                 scaling(joining=["a"]),
                 scaling(joining=[], is_done=True),
                 scaling(left=["b"]),
                 scaling() | DRY,
+                scaling("windows"),  # which refuses
             ],
-            [scaling(left=["a"]), scaling("windows")],
+            [scaling(left=["a"])],
         )
         for name in ("scale", "replace")
     },

@@ -17,7 +17,7 @@ ORDERS = [
     ("site", "requirements.check", "deploy.prepare_files", "es_config", "es_service", "deploy_services.conclude"),
     ("site", "deploy_services.prepare_wait", "es_gossip_facts", "deploy_services.conclude"),
     *((f"services/{entry}", "es_service", "access.finish_deployment") for entry in ("main", "state", "turn")),
-    *((name, "scale.choose", "fence.shut_out", "scale.deploy_node", "turn.decide") for name in ("scale", "replace")),
+    *((name, "scale.choose", "bans.shut_out", "scale.deploy_node", "turn.decide") for name in ("scale", "replace")),
     *((name, "changing_hosts.check_secrets", "scale.deploy_node") for name in ("scale", "replace")),
     ("scale", "changing_hosts.keep_secrets", "certificates.find_secrets", "changing_hosts.remove_spare"),
     ("restore", "restore.start", "restore.wait", "access.finish_restore", "access.store_login", "restore.finish"),

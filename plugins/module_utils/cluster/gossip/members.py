@@ -152,6 +152,11 @@ class ClusterInfo:
         )
 
 
+def has_joined(state: str) -> bool:
+    """Tell whether a node in this state leads or copies a leader. /info gives the state in lower case."""
+    return state.lower() in map(str.lower, (*MASTERS, *SLAVES, *COPYING, REPLICA))
+
+
 def parse(body: bytes, *, where: str) -> ClusterInfo:
     """Read an answer of any era; GossipError says what was expected and what came."""
     data = parse_object(body, where=where)

@@ -8,9 +8,6 @@ import typing as t
 from ...common.dry_runs import read_only
 from ...config.certificates import installed
 from ...config.state_types import Fence
-from ...service.context import ShutOut
-from ...service.providers import shut_out, systemd
-from ...service.states import ServiceOutcome
 from . import firewall, record, rules
 
 
@@ -51,11 +48,3 @@ def replace_record(directory: str, fence: Fence | None, *, check: bool = False) 
     if before != after and not check:
         record.write_fence(directory, fence)
     return Difference(before != after, before, after)
-
-
-def deny_addresses(services: t.Sequence[str], provider: str, change: ShutOut, *, check: bool = False) -> Difference:
-    """Let these services shut out the addresses of replaced hosts. Only systemd can do that."""
-    result = ServiceOutcome()
-    for service in services if systemd.runs(provider) else ():
-        shut_out.apply(service, change, result, is_dry_run=check)
-    return Difference(result.changed, result.before, result.after)

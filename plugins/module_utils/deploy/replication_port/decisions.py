@@ -93,7 +93,7 @@ def decide(plan: Plan, looks: HostStates, host: str) -> Decision:
     if unseen:
         _consider_unseen_hosts(decision, plan, host, looks[host], stored, unseen)
     table = _keep_connected(decision, host, state, stored, table)
-    if table != stored or not state.get("is_in_force"):
+    if table != stored or not state.get("is_in_force") or state.get("is_outdated"):
         decision.install = table
     return decision
 

@@ -11,10 +11,11 @@ import typing as t
 from ...common.endpoint import Endpoint, is_ip
 from ...common.errors import StorageError
 from ...config.plan_types import InspectedMachine, read_service_name
-from ...host import procfs, programs
+from ...host import procfs
 from ...host.files import notes
+from ...service.providers import nft_unit
 from ...service.units import foreign_services
-from .table import Table, find_nft, locate_unit, name_table, parse_unit
+from .table import Table, locate_unit, name_table, parse_unit
 
 if t.TYPE_CHECKING:
     from ...config.state_types import ReplicationPort
@@ -30,6 +31,8 @@ def read(machine: InspectedMachine, pids: t.Sequence[int]) -> ReplicationPort:
     found: ReplicationPort = {}
     if text is not None:
         found = {"listeners": table.listeners, "sources": table.sources, "is_in_force": is_in_force(table, text)}
+        if found["is_in_force"] and not table.loader.is_written():
+            found["is_outdated"] = True
     if "peers" in machine:
         listeners = [*table.listeners, *(listener for node in machine["nodes"] for listener in node["listen"])]
         found["connected"] = list_connected(table._replace(listeners=listeners))
@@ -47,14 +50,13 @@ def read_table(service: str) -> tuple[Table, str | None]:
 
 def is_in_force(table: Table, text: str | None) -> bool | None:
     """Tell whether the kernel has the table, and the unit with this text loads it at boot. Only root can know."""
-    unit = locate_unit(table.service)
-    if text != table.render_unit() or not os.path.lexists(unit.parent / "multi-user.target.wants" / unit.name):
+    if not table.loader.runs_at_boot(text or ""):
         return False
     return is_loaded(table) if os.geteuid() == 0 else None
 
 
 def is_loaded(table: Table) -> bool:
-    listing = programs.said(find_nft() or "nft", "list", "table", "inet", name_table(table.service))
+    listing = nft_unit.list_rules(name_table(table.service))
     return table.mark in listing and listing.count("jump peers") == len(table.listeners)
 
 

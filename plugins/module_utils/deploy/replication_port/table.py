@@ -3,38 +3,14 @@
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import ipaddress
-import os
-import shutil
 import typing as t
 from pathlib import Path
 
 from ...common.endpoint import Endpoint, is_any
-from ...service.providers import systemd
-
-# The service nftables flushes all tables when it restarts or reloads, so this unit follows. No node depends on it.
-_UNIT = """\
-# Written by eventstore.cluster. Changes in this file are lost: set eventstore_firewall_peers.
-[Unit]
-Description=Firewall for the replication ports of {service}
-After=nftables.service
-Before=network.target
-PartOf=nftables.service
-ReloadPropagatedFrom=nftables.service
-X-Listeners={listeners}
-X-Sources={sources}
-
-[Service]
-Type=oneshot
-RemainAfterExit=yes
-TimeoutStartSec=30
-ExecStart=nft "{script}"
-ExecReload=nft "{script}"
-
-[Install]
-WantedBy=multi-user.target nftables.service
-"""
+from ...service.providers import nft_unit
 
 
 class Table(t.NamedTuple):
@@ -79,33 +55,38 @@ class Table(t.NamedTuple):
             commands.append(f"add rule {table} input {destination}tcp dport {port} jump peers")
         return " ; ".join(commands)
 
-    def render_unit(self) -> str:
-        listeners, sources = " ".join(self.listeners), " ".join(self.sources)
-        return _UNIT.format(service=self.service, listeners=listeners, sources=sources, script=self.render_script())
+    @property
+    def loader(self) -> nft_unit.Loader:
+        """What loads the table. No node depends on that unit."""
+        description = f"Firewall for the replication ports of {self.service} (eventstore_firewall_peers)"
+        record = {"Listeners": self.listeners, "Sources": self.sources}
+        return nft_unit.Loader(name_unit(self.service), description, self.render_script(), record)
 
 
 def name_table(service: str) -> str:
     return f"eventstore-{service}"
 
 
+def name_unit(service: str) -> str:
+    """With the service's name in front, the unit could be that of a node."""
+    return f"firewall-{service}"
+
+
 def locate_unit(service: str) -> Path:
-    """Return the unit's file. With the service's name in front, it could be that of a node."""
-    return systemd.UNITS / f"firewall-{service}.service"
+    return nft_unit.locate(name_unit(service))
 
 
 def render_removal(service: str) -> str:
-    """Return the commands of nft that delete the table, also if there is none."""
-    return f"add table inet {name_table(service)} ; delete table inet {name_table(service)}"
+    return nft_unit.render_removal(name_table(service))
 
 
 def parse_unit(service: str, text: str) -> Table:
     """Read the table in a unit. If that is damaged, the table has no listeners, and so differs from any planned one."""
-    values = dict(line.partition("=")[::2] for line in text.splitlines())
-    try:
-        listeners = [str(Endpoint.parse(word)) for word in values["X-Listeners"].split()]
-        return Table(service, listeners, list(map(normalise, values["X-Sources"].split())))
-    except (KeyError, ValueError):
-        return Table(service, [], [])
+    listeners, sources = (nft_unit.read_record(text, key) for key in ("Listeners", "Sources"))
+    if listeners is not None and sources is not None:
+        with contextlib.suppress(ValueError):
+            return Table(service, [str(Endpoint.parse(word)) for word in listeners], list(map(normalise, sources)))
+    return Table(service, [], [])
 
 
 def normalise(source: str) -> str:
@@ -113,11 +94,6 @@ def normalise(source: str) -> str:
     network = ipaddress.ip_network(source)
     address = ipaddress.ip_address(network.network_address.packed)
     return str(address) if network.num_addresses == 1 else f"{address}/{network.prefixlen}"
-
-
-def find_nft() -> str:
-    """Return the path of nft; empty if it is not installed."""
-    return shutil.which("nft", path=f"{os.environ.get('PATH', os.defpath)}:/usr/sbin:/sbin") or ""
 
 
 def _match(field: str, source: str) -> str:

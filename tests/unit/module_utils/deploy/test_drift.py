@@ -67,14 +67,16 @@ def test_the_remedy_is_that_of_the_option_s_class_of_change() -> None:
 
 
 @pytest.mark.parametrize("seeds", ["10.0.0.1:211210.0.0.3:2112", "10.0.0.1:2114"])
-def test_other_seeds_need_no_restart(seeds: str) -> None:
+def test_other_seeds_count_only_until_the_node_has_found_its_cluster(seeds: str) -> None:
     node: t.Any = {
         "options": {"GossipSeed": ["10.0.0.1:2112"]},
         "config": "/etc/eventstore/node.yaml",
         "environment": {},
     }
-    (problem,) = find_drift(compute_effective_options("3.4.0", node), [{"name": "GossipSeed", "value": seeds}], "n1")
-    assert "no restart" in problem.hint
+    planned, running = compute_effective_options("3.4.0", node), [{"name": "GossipSeed", "value": seeds}]
+    (problem,) = find_drift(planned, running, "n1")
+    assert "rolling_restart" in str(problem.remedies[0])
+    assert find_drift(planned, running, "n1", has_joined=True) == []
 
 
 def test_the_plan_has_to_follow_the_data_and_not_the_node() -> None:

@@ -437,13 +437,3 @@ def test_names_are_reported_only_while_a_machine_is_kept_out(monkeypatch: pytest
     for fence in (None, make_fence(against={})):
         decide(fences.Decision(fence, is_new=True))
         assert sites.run(steps.describe) == []
-
-
-@pytest.mark.parametrize(
-    ("lost", "is_told"), [("old.example.org", True), ("old.example.org,10.0.0.9", False), ("es3", False), ("", False)]
-)
-def test_the_operator_learns_that_a_dns_name_is_not_shut_out(lost: str, is_told: bool) -> None:
-    sites = Sites(None)
-    sites.options["lost"], sites.answer["deny_addresses"] = lost, Difference(True, "", "")
-    sites.run(steps.shut_out)
-    assert ["old.example.org" in warning for warning in sites.warnings] == [True] * is_told

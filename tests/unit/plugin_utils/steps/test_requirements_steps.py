@@ -175,30 +175,10 @@ def test_a_role_that_starts_nothing_stores_no_new_secrets_while_a_host_may_have_
 def test_new_cluster_gives_up_the_lost_majority(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch, purpose: t.Any, given_up: list[str]
 ) -> None:
-    monkeypatch.setattr(requirements.scaling, "list_absent_voters", lambda *_seen, **_how: ["192.0.2.9"])
+    monkeypatch.setattr(requirements.bans, "give_up", lambda *_seen: ["192.0.2.9"])
     assert cluster.check(**purpose).given_up == []
     cluster.task.variables["hostvars"]["es1"]["preflight_look"]["nodes"] = [{"name": "database", "has_data": True}]
     assert cluster.check(**purpose).given_up == given_up
-
-
-@pytest.mark.parametrize(
-    ("absent", "dns", "said"),
-    [
-        (["192.0.2.9"], None, ["deny all traffic with 192.0.2.9"]),
-        (["es2.example.com"], None, ["could vote again"]),
-        ([], {"name": "orders.example.com"}, ["could vote again"]),
-        ([], None, []),  # the new hosts have the addresses of the lost ones
-    ],
-)
-def test_the_operator_learns_which_lost_voters_are_banned(
-    cluster: Cluster, monkeypatch: pytest.MonkeyPatch, absent: list[str], dns: object, said: list[str]
-) -> None:
-    monkeypatch.setattr(requirements.scaling, "list_absent_voters", lambda *_seen, **_how: absent)
-    cluster.task.variables["hostvars"]["es1"]["preflight_look"]["nodes"] = [{"name": "database", "has_data": True}]
-    cluster.task.plan["dns"], cluster.task.warn = dns, mock.Mock()
-    cluster.check(new_cluster="cluster1")
-    warnings = [call.args[0] for call in cluster.task.warn.call_args_list]
-    assert [words in warning for words, warning in zip(said, warnings, strict=True)] == [True] * len(said)
 
 
 def test_a_query_that_fails_is_the_failure_of_the_task(cluster: Cluster) -> None:

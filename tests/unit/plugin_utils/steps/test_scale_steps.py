@@ -87,7 +87,7 @@ def test_only_a_step_that_was_confirmed_overrides_the_quorum(
         scale_choice, "choose", choose := mock.Mock(return_value=replace(RESTART, is_unchecked=is_unchecked))
     )
     turn: t.Any = scale.choose(on(check=check, lost="es9"))["turn"]
-    assert choose.call_args.args[-1] == scale_choice.Typed(["es9"], confirmed)
+    assert choose.call_args.args[-1] == scale_choice.Typed(["es9"], confirmed, [])
     assert (turn["host"], turn["state"], turn["override"]) == ("es2", "restarted", override)
     assert turn["running"]["cluster"]["endpoints"] == TWO.endpoints
 

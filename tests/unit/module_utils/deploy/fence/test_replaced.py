@@ -14,7 +14,13 @@ from tests.doubles.sites import FIRST, look_at, plan_sites
 
 
 def make_host(number: int, *, leaving: bool = False) -> dict[str, object]:
-    return {"int_ip": f"10.0.0.{number}", "ext_ip": f"10.1.0.{number}", "nodes": [], "leaving": leaving}
+    return {
+        "int_ip": f"10.0.0.{number}",
+        "ext_ip": f"10.1.0.{number}",
+        "nodes": [],
+        "manager": None,
+        "leaving": leaving,
+    }
 
 
 PLAN: t.Any = {"hosts": {"es1": make_host(1), "es2": make_host(2), "es3": make_host(3, leaving=True)}}
@@ -32,9 +38,9 @@ PLAN: t.Any = {"hosts": {"es1": make_host(1), "es2": make_host(2), "es3": make_h
     ],
 )
 def test_what_is_shut_out(lost: list[str], earlier: list[str], expected: set[str]) -> None:
-    looks: t.Any = {"es1": {"deployed": {"shut_out": earlier}}, "es2": {"unreachable": True}}
-    change = replaced.plan_change(PLAN, looks, lost) or {"deny": [], "admit": []}
-    assert set(change["deny"]) - set(change["admit"]) == expected
+    record = {"ban_changes": dict.fromkeys(earlier, 1), "nodes": [], "managers": []}
+    looks: t.Any = {"es1": {"deployed": record}, "es2": {"unreachable": True}}
+    assert set(replaced.list_wanted(replaced.plan_change(PLAN, looks, lost))) == expected
 
 
 def test_leaving_and_lost_hosts_are_gone() -> None:
@@ -69,7 +75,7 @@ def test_a_replaced_voter_is_not_admitted_beside_its_successor(
 ) -> None:
     plan = plan_sites(FIRST)
     looks = look_at(plan, FIRST)
-    looks["es1"]["deployed"]["shut_out"] = [shut_out]
+    looks["es1"]["deployed"].update(shut_out=[shut_out], ban_changes={shut_out: 1})
     successor = {"name": "", "host": "", "internal": "10.0.0.9:2113", "address": "10.0.0.9:2113", "es_version": ""}
     successor |= {"asked": False, "answers": False, "is_alive": is_alive, "state": "Follower", "kind": "database"}
     gossip = {"members": [successor], "managers": [], "problems": [], "has_quorum": True, "master": None}
@@ -83,7 +89,11 @@ def test_a_replaced_voter_is_not_admitted_beside_its_successor(
 def test_a_host_on_all_addresses_is_admitted_by_its_name() -> None:
     named = {"int_ip": "0.0.0.0", "ext_ip": "0.0.0.0", "advertise_host": "es4.example.org"}
     plan: t.Any = {"hosts": {"es4": {**make_host(4), **named}}}
-    assert replaced.plan_change(plan, {}, ["10.0.0.4"]) == {"deny": ["10.0.0.4"], "admit": ["es4.example.org"]}
+    assert replaced.plan_change(plan, {}, ["10.0.0.4"]) == {
+        "changes": {"10.0.0.4": 1},
+        "admit": ["es4.example.org"],
+        "ports": [],
+    }
 
 
 @pytest.mark.parametrize("has_data", [False, True])

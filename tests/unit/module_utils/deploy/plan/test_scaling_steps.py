@@ -329,7 +329,12 @@ def test_a_successor_at_the_same_address_is_not_asked_about_nodes_that_scale_has
 
 
 def look_with_seed(seed: str, *, runs: bool = True, **record: object) -> t.Any:
-    node = {"is_ours": True, "running": runs, "options": {"GossipSeed": ["192.168.1.12:2113", f"{seed}:2113"]}}
+    node = {
+        "is_ours": True,
+        "service": "es",
+        "running": runs,
+        "options": {"GossipSeed": ["192.168.1.12:2113", f"{seed}:2113"]},
+    }
     return {"es1": {"deployed": {"nodes": [node], "managers": [], **record}}}
 
 

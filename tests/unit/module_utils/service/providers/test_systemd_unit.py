@@ -64,6 +64,7 @@ RuntimeDirectoryPreserve=yes
 ExecStart=/usr/bin/python3 /opt/eventstore/es-manager.pyz --config /etc/eventstore/manager.yaml
 Restart=always
 RestartSec=1
+StartLimitInterval=0
 KillMode=process
 OOMPolicy=continue
 TemporaryFileSystem=/tmp:mode=1777 /var/tmp:mode=1777
@@ -93,6 +94,7 @@ WorkingDirectory=/opt/event store/3.4.0
 ExecStart="/opt/event store/3.4.0/eventstored" --config /etc/eventstore/database.yaml
 Restart=always
 RestartSec=1
+StartLimitInterval=0
 PrivateTmp=yes
 TimeoutStopSec=90
 LimitNOFILE=32768
@@ -120,6 +122,7 @@ WorkingDirectory=/opt/event store/3.4.0
 ExecStart="/opt/event store/3.4.0/eventstored" --config /etc/eventstore/database.yaml
 Restart=always
 RestartSec=1
+StartLimitInterval=0
 PrivateTmp=yes
 TimeoutStopSec=90
 LimitNOFILE=32768
@@ -159,10 +162,11 @@ ENV = Path("/etc/systemd/system/x.env")
 
 def test_units():
     assert unit(MANAGER, None) == UNIT_OF_MANAGER.replace("@SANDBOX@\n", SANDBOX)
-    assert unit(DATABASE, ENV) == UNIT_OF_DATABASE.replace("@SANDBOX@\n", SANDBOX).replace("@CHECK@", CHECK)
-    assert unit(DATABASE, ENV, is_drop_in=True) == DROP_IN_OF_DATABASE.replace("@SANDBOX@\n", SANDBOX).replace(
+    assert unit(DATABASE, ENV).replace("\\\n", " ") == UNIT_OF_DATABASE.replace("@SANDBOX@\n", SANDBOX).replace(
         "@CHECK@", CHECK
     )
+    drop_in = unit(DATABASE, ENV, is_drop_in=True).replace("\\\n", " ")
+    assert drop_in == DROP_IN_OF_DATABASE.replace("@SANDBOX@\n", SANDBOX).replace("@CHECK@", CHECK)
 
 
 def test_systemd_also_creates_a_directory_below_var_run_after_a_boot():
@@ -294,9 +298,11 @@ def test_a_node_of_today_is_not_started_without_its_data(is_drop_in, tmp_path):
     """systemd takes an exit code of SuccessExitStatus= for a success of the check, too, and would start the node."""
     config = tmp_path / "database.yaml"
     Path(f"{config}.data").write_text(f"{tmp_path}/away\n")
-    lines = unit(
-        dataclasses.replace(MODERN, argv=("/bin/echo", "--config", str(config))), None, is_drop_in=is_drop_in
-    ).splitlines()
+    lines = (
+        unit(dataclasses.replace(MODERN, argv=("/bin/echo", "--config", str(config))), None, is_drop_in=is_drop_in)
+        .replace("\\\n", " ")
+        .splitlines()
+    )
     (check,) = (line.partition("=")[2] for line in lines if line.startswith("ExecStartPre="))
     successes = next(line for line in lines if line.startswith("SuccessExitStatus=")).partition("=")[2].split()
     done = subprocess.run(shlex.split(check.replace("$$", "$")), capture_output=True, text=True, check=False)

@@ -141,6 +141,17 @@ def test_a_node_is_restarted_only_for_a_change_that_needs_it(
         assert service.find_restart_reasons(2) == []
 
 
+@pytest.mark.parametrize(("state", "restarts"), [("follower", 0), ("leader", 0), ("unknown", 1), ("discoverleader", 1)])
+def test_other_seeds_need_a_restart_only_if_the_node_has_not_found_its_cluster(
+    processes: Processes, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, state: str, restarts: int
+) -> None:
+    config = write(tmp_path / "a.yaml", "Insecure: true\nGossipSeed: 10.0.0.4:2113\n", 200)
+    write(tmp_path / "a.yaml.1~", "Insecure: true\nGossipSeed: 10.0.0.3:2113\n")
+    processes.add(2, "node", "--config", config, listens=[HTTP])
+    monkeypatch.setattr(readiness, "ask", lambda _contact: {"state": state})
+    assert len(serve(config, None, version="24.10.4", run_dir=tmp_path).find_restart_reasons(2)) == restarts
+
+
 def test_the_files_of_a_manager_and_of_its_node_are_read_with_their_own_options(
     processes: Processes, tmp_path: Path
 ) -> None:
