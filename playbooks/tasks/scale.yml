@@ -47,6 +47,13 @@
   diff: false
   changed_when: false
 
+- name: Check that each host can ban the replaced hosts
+  eventstore.cluster.es_step: {run: bans.try_shut_out}
+  check_mode: true
+  diff: false
+  changed_when: false
+  when: inventory_hostname not in scale_step.left and not ansible_check_mode
+
 - name: Check the hooks before the first stop
   ansible.builtin.import_role:
     name: eventstore.cluster.services
@@ -62,10 +69,8 @@
 
 # Before the new node starts, because its copy of the data can take hours.
 - name: Shut out the addresses of replaced hosts, and admit those of the inventory
-  eventstore.cluster.es_step: {run: fence.shut_out}
-  when:
-    - preflight_plan.hosts[inventory_hostname].platform == 'linux'
-    - inventory_hostname not in scale_step.left
+  eventstore.cluster.es_step: {run: bans.shut_out}
+  when: inventory_hostname not in scale_step.left
 
 # An interrupted run can have stopped a node whose service would start again with its host.
 - name: Remove the services of hosts that have left
@@ -125,6 +130,10 @@
 
 - name: Close the firewall to the hosts that have left, and remove theirs
   eventstore.cluster.es_step: {run: scale.close_firewall}
+  when: scale_step.is_done
+
+- name: Give the other hosts the new seeds, which needs no restart
+  eventstore.cluster.es_step: {run: bans.write_seeds}
   when: scale_step.is_done
 
 - name: Set up the exporter and the timers for the new size

@@ -241,6 +241,23 @@ codes:
     remedy: >-
       Correct what the message names. If the cluster is new, run `site` with `-e new_cluster=NAME`.
 
+  ban-left-over:
+    severity: [alert]
+    meaning: >-
+      A host still bans an address that the other hosts have let in again, because it was down or left out at that
+      time. A client at that address cannot reach its node.
+    remedy: >-
+      Run playbook `site` on that host. It restarts no node.
+
+  ban-not-in-force:
+    severity: [unhealthy, refusal]
+    meaning: >-
+      The address of a replaced host still reaches a node. If that host boots, it can vote beside its replacement, and
+      two leaders become possible. A ban needs systemd, and either its IP filter or nftables.
+    remedy: >-
+      Run playbook `site`, which loads a table of nftables where systemd's filter has no effect. If that is not
+      possible, destroy or wipe the old host, and say so with `-e destroyed_hosts=<address>`.
+
   behind:
     severity: [stop]
     meaning: >-
@@ -1180,7 +1197,8 @@ codes:
       A new node would take the place of a dead one that may return. Then two leaders are possible. The same holds
       for a single node whose former peers `scale` cannot stop.
     remedy: >-
-      If the dead node cannot return, run `replace` with `-e lost=<address>`, as the message shows.
+      If the dead node cannot return, run `replace` with `-e lost=<address>`, as the message shows. If its address is not
+      known, and its host is destroyed, add `-e destroyed_hosts=lost`.
 
   metadata-in-transaction:
     severity: [upgrade-notice]

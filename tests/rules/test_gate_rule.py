@@ -27,7 +27,7 @@ ALLOWED = {
     f"{UTILS}/recovery/repository/host_setup.py": (1, "the settings of the repository"),
     f"{UTILS}/recovery/repository/sender.py": (1, "the temporary name of a segment"),
     f"{UTILS}/recovery/jobs/results.py": (2, "the result of a job that has no timer; notes on a former repository"),
-    f"{UTILS}/deploy/replication_port/changing.py": (2, "the unit of the firewall, and its links"),
+    f"{UTILS}/service/providers/nft_unit.py": (4, "the unit of a table, its links, and its drop-in for nftables"),
     f"{UTILS}/deploy/hook_marker.py": (1, "the marker of unfinished hooks"),
     f"{UTILS}/service/controlling/control.py": (2, "the note NAME.before"),
     f"{UTILS}/recovery/migration/receiver.py": (1, "the cache of the scan"),

@@ -26,6 +26,7 @@ class Subject(enum.Enum):
     CERTIFICATES = "the certificates"
     REPOSITORY = "the settings of the backup repository"
     FIREWALL = "the firewall"
+    BANS = "the bans"
     CONFIGURATION = "the configuration"
     SERVICES = "the services"
     TIMERS = "the timers"

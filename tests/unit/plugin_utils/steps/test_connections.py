@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.provide
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals, kept_secrets
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.kept_secrets import ABSENT, FOUND, Answer
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import after_start, own_variables
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import access, fence, migrate, summary
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import access, bans, migrate, summary
 from tests.doubles.steps import make_task, run_step
 from tests.unit.plugin_utils.steps import test_deploy_steps
 from tests.unit.plugin_utils.steps.test_deploy_steps import Host, make_plan
@@ -124,16 +124,20 @@ def test_the_ban_has_the_lost_address_and_those_of_the_other_hosts_and_the_next_
     monkeypatch.setattr(systemd, "runs", lambda _provider: True)
     monkeypatch.setattr(systemd, "verify", lambda *_given: [])
     monkeypatch.setattr(shut_out.programs, "run", lambda _command: (0, "", ""))
-    monkeypatch.setattr(fence, "read_given", lambda *_given: Mock(read={"lost": ["10.0.0.8"]}.get))
-    earlier = {"node2": {"deployed": {"shut_out": ["10.0.0.3", "10.0.0.9"]}}}  # the inventory has the first again
-    monkeypatch.setattr(fence.fences, "collect_looks", lambda _task: earlier)
+    monkeypatch.setattr(shut_out.ip_filter, "list_passing", lambda *_given, **_how: [])
+    monkeypatch.setattr(
+        bans, "read_given", lambda *_given: Mock(read={"lost": ["10.0.0.8"], "destroyed_hosts": []}.get)
+    )
+    changes = {"10.0.0.3": 1, "10.0.0.9": 1}  # the inventory has the first again
+    earlier = {"node2": {"deployed": {"ban_changes": changes, "nodes": [], "managers": []}}}
+    monkeypatch.setattr(bans.fences, "collect_looks", lambda _task: earlier)
     task = make_task({"inventory_hostname": "node1", "preflight_plan": make_plan()}, check=is_dry_run)
     vars(task)["call"] = lambda function, *given, **how: function(*given, **how)
-    assert fence.shut_out(task)["changed"]
+    assert bans.shut_out(task)["changed"]
 
     record: t.Any = {}
     reading._add_shut_out(record, [Mock(service="es-cluster1")])
-    assert record == ({} if is_dry_run else {"shut_out": ["10.0.0.8", "10.0.0.9"]})
+    assert record.get("shut_out") == (None if is_dry_run else ["10.0.0.8", "10.0.0.9"])
 
 
 @pytest.mark.parametrize("only_first", [False, True])
