@@ -5,7 +5,7 @@
 - name: Deploy the nodes
   hosts: eventstore
   gather_facts: false
-  tags: [first_site, site]
+  tags: [first_site, site, apply]
   tasks:
     - name: Create the account
       ansible.builtin.user: {name: eventstore, system: true, create_home: false, shell: /usr/sbin/nologin}
