@@ -153,7 +153,7 @@ def _check_program(definition: Definition, *, is_dry_run: bool) -> list[str]:
         advice = f"; {_COPY_MANAGER}" if program.suffix == ".pyz" else ""
         return [] if is_dry_run else [f"the executable {program} does not exist{advice}"]
     if definition.program == definition.argv[0] and not os.access(program, os.X_OK):
-        return [f"the executable {program} is not executable ({Shell('', f'chmod 0755 {shlex.quote(program)}')})"]
+        return [f"the executable {program} is not executable ({Shell('', f'chmod 0755 {shlex.quote(str(program))}')})"]
     return []
 
 
