@@ -28,6 +28,7 @@ ALLOWED = {
     f"{UTILS}/recovery/repository/sender.py": (1, "the temporary name of a segment"),
     f"{UTILS}/recovery/jobs/results.py": (2, "the result of a job that has no timer; notes on a former repository"),
     f"{UTILS}/service/providers/nft_unit.py": (4, "the unit of a table, its links, and its drop-in for nftables"),
+    f"{UTILS}/deploy/secrets_file.py": (2, "the file cluster.secrets, and its copy on the data disk"),
     f"{UTILS}/deploy/hook_marker.py": (1, "the marker of unfinished hooks"),
     f"{UTILS}/service/controlling/control.py": (2, "the note NAME.before"),
     f"{UTILS}/recovery/migration/receiver.py": (1, "the cache of the scan"),

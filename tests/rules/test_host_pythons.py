@@ -12,7 +12,7 @@ ROOT = Path(__file__).resolve().parents[2]
 MODULES = [path for path in sorted(ROOT.glob("plugins/modules/*.py")) if "def main(" in path.read_text("utf-8")]
 # In FIPS mode, Python refuses these algorithms unless it is told that they protect nothing. BLAKE2 then has no options.
 _NOT_FOR_SECURITY = re.compile(r"hashlib\.(md5|sha1)\(.*usedforsecurity=False")
-_OTHER_HASH = re.compile(r"hashlib\.(?!sha(256|384|512)\b)|from hashlib import|hmac\.(new|digest)\(")
+_OTHER_HASH = re.compile(r"hashlib\.(?!sha(256|384|512|ke_256)\b)|from hashlib import|hmac\.(new|digest)\((?!.*sha256)")
 
 
 def test_every_hash_works_in_fips_mode() -> None:

@@ -294,6 +294,11 @@ def read_problem(facts: ProblemFacts) -> Problem:
     )
 
 
+def describe_codes(codes: t.Iterable[str], text: str, where: str) -> list[ProblemFacts]:
+    """Return a problem for each code of a failure that has only one text."""
+    return [Problem(code, text, "", where).facts() for code in codes]
+
+
 def name_machine(facts: ProblemFacts, host: str) -> ProblemFacts:
     """Return a problem of a machine with its name in the commands for "this machine"."""
     if not any(command.get("machine") == "" for remedy in facts.get("remedies", ()) for command in remedy["commands"]):

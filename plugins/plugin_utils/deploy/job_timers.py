@@ -24,7 +24,6 @@ from ...module_utils.recovery.repository import settings as repository
 from ..common import host_calls
 from ..common.inventory_variables import Reader
 from ..common.zipapp import manager
-from . import filter_note
 from .host_variables import read_cluster
 
 if t.TYPE_CHECKING:
@@ -34,7 +33,7 @@ if t.TYPE_CHECKING:
 _COMMANDS = ("send", "list", "heartbeat")  # the settings with a command of the operator
 
 
-def set_up(action: Action, *, check: bool) -> Outcome:
+def set_up(action: Action, *, check: bool, filter_was_used: bool = False) -> Outcome:
     """Write, start and remove timers, so that they are as the inventory says."""
     variables, is_complete = _read_variables(action, needs_all=True)
     wanted, warnings = settings.read_schedules(variables), []
@@ -42,8 +41,7 @@ def set_up(action: Action, *, check: bool) -> Outcome:
     if obstacles and wanted.pop(units.CONTINUOUS, None) is not None:
         warnings.append(f"{action.host} gets no continuous backup: {obstacles[0]['text']}")
     request = _build_request(action, wanted, variables, is_complete=is_complete)
-    may_be_unchecked = units.SCAVENGE in wanted and filter_note.may_be_unreadable(action.plan["hosts"][action.host])
-    if may_be_unchecked and filter_note.was_used(action):
+    if filter_was_used:
         request = request._replace(settings={**request.settings, "filter_was_used": True})
     done = _apply(action, request._replace(checksum=compute_checksum(manager())), check=check)
     if request.settings.get("heartbeat") and not any(job in done.jobs for job in units.BACKUP_JOBS):

@@ -20,7 +20,7 @@ if t.TYPE_CHECKING:
 
 Reasons = dict[str, str]  # the path of a file -> why a server that has read it will need a restart
 
-_UNWRITTEN: Notes[Reasons] = Notes("files that a dry run has not written")
+_UNWRITTEN: Notes[Reasons] = Notes("files that a dry run has not written", lasts_for_playbook=True)
 
 
 def find_reasons(machine: MachinePlan, module: str, result: t.Mapping[str, t.Any]) -> Reasons:

@@ -14,8 +14,9 @@ from ..common.action import TaskFailure
 from ..common.inventory_variables import Reader
 from ..common.playbook_options import read_given
 from ..common.remote import notes
-from ..deploy import filter_note, job_timers
+from ..deploy import job_timers
 from ..recovery import host_backups
+from . import filter_signs
 
 if t.TYPE_CHECKING:
     from ..common.step import StepResult, Task
@@ -131,7 +132,7 @@ def _build_arguments(task: Task, name: str) -> modules.ScavengeOptions:
         "verify": next(choice for choice in choices if choice not in (None, "")),
         "verify_rate": read("eventstore_verify_rate") or 0,
         "accept_misnumbered": None if accepted is None else int(accepted),
-        "filter_was_used": not given.read("scavenge_stop") and filter_note.was_used(task),
+        "filter_was_used": not given.read("scavenge_stop") and filter_signs.was_used(task),
         "every": given.read("scavenge_every") or None,
         "cluster": {**task.plan["cluster"], "break_lease": given.read("break_lease")},
     }

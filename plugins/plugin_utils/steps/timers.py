@@ -11,8 +11,10 @@ from ...module_utils.recovery.jobs import units
 from ...module_utils.recovery.jobs.settings import SCHEDULES
 from ..common.inventory_variables import Reader
 from ..deploy import job_timers
+from . import filter_signs
 
 if t.TYPE_CHECKING:
+    from ...module_utils.recovery.jobs.setup import Outcome
     from ..common.step import StepResult, Task
 
 
@@ -23,7 +25,12 @@ def set_up(task: Task, *, only_if_used: bool = False) -> StepResult:
     """Give the host the timers of the inventory. ``only_if_used``: skip a host without schedules and timers."""
     if only_if_used and not _are_used(task):
         return _SKIPPED
-    return job_timers.describe(job_timers.set_up(task, check=task.is_dry_run))
+    return job_timers.describe(write(task))
+
+
+def write(task: Task) -> Outcome:
+    """Give the host the timers of the inventory, and return what was done."""
+    return job_timers.set_up(task, check=task.is_dry_run, filter_was_used=filter_signs.must_tell_timer(task))
 
 
 def update_continuous_backup(task: Task) -> StepResult | None:

@@ -12,11 +12,13 @@ from tests.unit.playbooks.yaml_tasks import PLAYBOOKS, ROOT, TASKS, list_tasks
 # the options upgrade and replaces, and a deployment does when it writes the configuration.
 REDEFINED = {
     "rolling_restart": {"environment"},
+    "rotate_secrets": {"environment"},
+    "apply": {"all", "environment"},  # through scale and rolling_restart
     "move_data": {"directories"},
     "scale": {"all"},
     "replace": {"all"},
 }
-WRITE_THE_CONFIGURATION = {"site", "start", "promote"}  # start: only the files that site has staged
+WRITE_THE_CONFIGURATION = {"site", "apply", "start", "promote"}  # start: only the files that site has staged
 
 
 def test_each_start_says_what_it_may_redefine() -> None:

@@ -25,12 +25,3 @@ def test_the_filter_of_another_host_counts(planned: dict[str, int], deployed: di
     }
     filter_note.update(task)
     assert task.call.called == is_told
-
-
-@pytest.mark.parametrize(
-    ("options", "environment", "is_hidden"),
-    [(OFF, {}, False), ({"Transform": "aes-gcm"}, {}, True), (OFF, {"KURRENTDB_ARCHIVE__ENABLED": "true"}, True)],
-)
-def test_encryption_and_an_archive_hide_the_log(options, environment, is_hidden: bool) -> None:
-    machine = {"nodes": [{"options": options, "environment": environment}]}
-    assert filter_note.may_be_unreadable(machine) is is_hidden

@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.files impo
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import calendar, setup, timers
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd as service_systemd
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import host_calls
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import filter_note, job_timers
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import job_timers
 from tests.doubles.steps import make_task
 from tests.doubles.systemd import Systemd
 
@@ -479,14 +479,10 @@ def test_a_clone_without_a_repository_of_its_own_gets_no_backup_timer(
         assert has_timer or run(inspect=True, **given)["problems"] == []
 
 
-@pytest.mark.parametrize(
-    ("is_hidden", "was_used", "stored"), [(True, True, True), (True, False, None), (False, True, None)]
-)
-def test_a_scavenge_that_cannot_read_the_log_is_told_of_the_filter(
-    tmp_path: Path, run: Run, monkeypatch: pytest.MonkeyPatch, is_hidden: bool, was_used: bool, stored: bool | None
-) -> None:
-    monkeypatch.setattr(filter_note, "may_be_unreadable", lambda _machine: is_hidden)
-    monkeypatch.setattr(filter_note, "was_used", lambda _action: was_used)
+def test_a_scavenge_can_be_told_that_the_filter_was_used(tmp_path: Path, run: Run, monkeypatch) -> None:
     run(**WEEKLY)
-    assert json.loads((tmp_path / "etc/jobs.json").read_text()).get("filter_was_used") is stored
+    assert "filter_was_used" not in json.loads((tmp_path / "etc/jobs.json").read_text())
+    monkeypatch.setattr(job_timers, "set_up", functools.partial(job_timers.set_up, filter_was_used=True))
+    run(**WEEKLY)
+    assert json.loads((tmp_path / "etc/jobs.json").read_text())["filter_was_used"] is True
     assert run(**WEEKLY, inspect=True)["problems"] == []
