@@ -58,23 +58,32 @@ def find_shortfall(
 
     ``with_unseen``: voters that this run has not inspected can be new too.
     """
-    nodes = index_seen_nodes(looks)
-    survivors = {name: node for name, node in nodes.items() if node.get("has_data")}
-    if not survivors:
+    new = list_newcomers(plan, gossip, looks, with_unseen=with_unseen)
+    if not new:
         return None
-    familiar = _collect_familiar(gossip, looks, {name.partition("/")[0] for name in survivors})
     voting = list_voting_nodes(plan)
-    new: list[str] = []
-    for name in voting:
-        is_empty = nodes[name].get("has_data") is False if name in nodes else with_unseen
-        if is_empty and _has_new_address(plan, name.partition("/")[0], familiar):
-            new.append(name)
+    survivors = [node for node in index_seen_nodes(looks).values() if node.get("has_data")]
     # A cluster that grows has no lost voters, and neither has one whose former voters are still in the inventory.
-    size = min(node.get("cluster_size") or plan["cluster_size"] for node in survivors.values())
+    size = min(node.get("cluster_size") or plan["cluster_size"] for node in survivors)
     vacant = size - (len(voting) - len(new)) - len(list_former_voters(plan, looks))
     hosts = list(dict.fromkeys(name.partition("/")[0] for name in new))
     known = [name for name in dict.fromkeys(lost) if is_ip(name) or name in hosts]
     return Shortfall(hosts, known) if len(known) < min(len(hosts), vacant) else None
+
+
+def list_newcomers(plan: Plan, gossip: GossipFacts, looks: HostStates, *, with_unseen: bool) -> list[str]:
+    """List the planned voters without data whose addresses the nodes with data do not know."""
+    nodes = index_seen_nodes(looks)
+    survivors = {name.partition("/")[0] for name, node in nodes.items() if node.get("has_data")}
+    if not survivors:
+        return []
+    familiar = _collect_familiar(gossip, looks, survivors)
+    new = []
+    for name in list_voting_nodes(plan):
+        is_empty = nodes[name].get("has_data") is False if name in nodes else with_unseen
+        if is_empty and _has_new_address(plan, name.partition("/")[0], familiar):
+            new.append(name)
+    return new
 
 
 def list_former_voters(plan: Plan, looks: HostStates) -> list[str]:

@@ -125,6 +125,12 @@ def test_site_starts_no_successor_of_a_voter_that_the_seeds_lack() -> None:
     assert list_refusals("124", look(plan("124"), "12", "4", AFTER_REPLACE)) == []
 
 
+def test_site_with_a_limit_does_not_erase_an_unbanned_voter_from_the_seeds() -> None:
+    (refusal,) = list_refusals("124", look(plan("123"), "1"))
+    assert "10.0.0.3 returns" in refusal
+    assert list_refusals("124", look(plan("123"), "1", changes=AFTER_REPLACE)) == []
+
+
 def test_a_ban_that_is_not_in_force_does_not_count() -> None:
     looks = look(plan("124"), "12", "4", AFTER_REPLACE)
     assert list(replaced.report_hosts(plan("124"), looks)) == []
