@@ -93,9 +93,13 @@ def decide(plan: Plan, looks: HostStates, host: str) -> Decision:
     if unseen:
         _consider_unseen_hosts(decision, plan, host, looks[host], stored, unseen)
     table = _keep_connected(decision, host, state, stored, table)
-    if table != stored or not state.get("is_in_force") or state.get("is_outdated"):
+    if table != stored or not _is_current(state):
         decision.install = table
     return decision
+
+
+def _is_current(state: ReplicationPort) -> bool:
+    return bool(state.get("is_in_force")) and not state.get("is_outdated")
 
 
 def find_refusals(playbook: str, plan: Plan, looks: HostStates) -> list[Problem]:
