@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from tests.support.ansible_runs import run_playbook
+from tests.support.ansible_runs import ROOT, run_playbook
 
 COMMON = {
     "ansible_connection": "ssh",
@@ -160,3 +160,10 @@ def test_a_keyword_that_cannot_work_is_refused_by_name(project: Project, text: s
     assert text in said
     assert "play-keyword" in said
     assert "Collect the state" not in said
+
+
+def test_a_playbook_of_the_collection_is_no_wrapper_by_any_path(project: Project) -> None:
+    (project.folder / "linked").symlink_to(ROOT)
+    given = ("linked/playbooks/render.yml", "-i", "inventory/hosts.yml", "-e", "eventstore_inventory_group=db")
+    done = run_playbook(*given, cwd=project.folder, home=project.folder / "home")
+    assert done.returncode == 0, done.stdout + done.stderr
