@@ -60,25 +60,30 @@ def build_account_switch(owner: tuple[int, int], *, reads_all: bool = False) -> 
 @contextlib.contextmanager
 def lend_to_stranger(directories: t.Sequence[Path]) -> t.Iterator[None]:
     """Give root's directories and their files to STRANGER, and then take them back."""
-    tops, owner = [directory.resolve() for directory in directories], directories[0].stat()
-
-    def walk() -> t.Iterator[Path]:
-        """Yield everything there, without following a link."""
-        for top in tops:
-            yield top
-            for parent, folders, files in os.walk(top):
-                yield from (Path(parent, name) for name in (*folders, *files))
-
+    tops, group = [directory.resolve() for directory in directories], directories[0].stat().st_gid
     try:
-        for path in reversed(list(walk())):  # a directory last, so that nothing in it can be exchanged meanwhile
+        for path in reversed(list(_walk(tops))):  # a directory last, so that nothing in it can be exchanged meanwhile
             with contextlib.suppress(OSError):  # the caller sees whether the file system has obeyed
                 os.chown(path, STRANGER[0], -1, follow_symlinks=False)
         yield
     finally:
-        for path in walk():
-            found = path.lstat()
-            if found.st_uid == STRANGER[0]:  # only a file that the server has made has its group
-                os.chown(path, owner.st_uid, owner.st_gid if found.st_gid == STRANGER[1] else -1, follow_symlinks=False)
+        take_back(tops, group)
+
+
+def take_back(tops: t.Sequence[Path], group: int = 0) -> None:
+    """Give root what STRANGER has in these directories. Files that the server has made get ``group``."""
+    for path in _walk(tops):
+        found = path.lstat()
+        if found.st_uid == STRANGER[0]:
+            os.chown(path, 0, group if found.st_gid == STRANGER[1] else -1, follow_symlinks=False)
+
+
+def _walk(tops: t.Sequence[Path]) -> t.Iterator[Path]:
+    """Yield these directories and everything in them, without following a link."""
+    for top in tops:
+        yield top
+        for parent, folders, files in os.walk(top):
+            yield from (Path(parent, name) for name in (*folders, *files))
 
 
 def build_limits(memory_bytes: int) -> list[str]:

@@ -308,6 +308,24 @@ def test_the_node_of_a_database_of_root_has_its_own_account_and_network(trial: T
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root gives files away")
+@pytest.mark.parametrize(("account", "owner"), [("65533", 0), ("eventstore", 65533)])
+def test_root_takes_back_the_files_that_a_killed_run_has_lent(
+    trial: Trial, monkeypatch: pytest.MonkeyPatch, tmp_path: Path, account: str, owner: int
+) -> None:
+    """The files stay with an account that has the stranger's number."""
+    trial.scratch.mkdir()
+    os.link(trial.backup.path / COMPLETE, trial.scratch / "chunk")
+    (tmp_path / "index").mkdir()
+    (trial.scratch / "index").symlink_to(tmp_path / "index")
+    lent = [trial.backup.path / COMPLETE, tmp_path / "index"]
+    for path in lent:
+        os.chown(path, 65533, -1)
+    monkeypatch.setattr(trial_start.accounts, "get_user_name", lambda _uid: account)
+    trial_start.clear(trial.scratch)
+    assert ([path.stat().st_uid for path in lent], trial.scratch.exists()) == ([owner, owner], False)
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root gives files away")
 def test_no_node_runs_as_root_where_its_files_cannot_be_lent(trial: Trial, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "chown", lambda *_given, **_named: None)
     assert not trial.refuse("would run as root")
