@@ -25,7 +25,7 @@ if t.TYPE_CHECKING:
 
 _WAS_USED = Note[bool]("stream filter was used", lasts_for_playbook=True)
 # The options with which a log is encrypted, or partly in an archive.
-_HIDE_THE_LOG = ("transform", "archive")
+_HIDE_THE_LOG = ("transform", "encryption", "archive")
 
 
 def must_tell_timer(action: Action) -> bool:
