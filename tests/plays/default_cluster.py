@@ -201,8 +201,9 @@ class Cluster(Rehearsals):
             0o600,
         ), f"{host} does not keep the secrets of the cluster"
         kept, environment = json.loads(secrets.read_text().splitlines()[1]), self.find_node(host).environ()
+        prefix = "KURRENTDB" if "dbVersion" in self.read_info(host) else "EVENTSTORE"  # both are new in 25.0
         wanted = {
-            f"EVENTSTORE_DEFAULT_{user.upper()}_PASSWORD": kept[f"first_{user}_password"] for user in ("admin", "ops")
+            f"{prefix}_DEFAULT_{user.upper()}_PASSWORD": kept[f"first_{user}_password"] for user in ("admin", "ops")
         }
         wanted["APP_TOKEN"] = TOKEN
         assert {name: environment.get(name, "") for name in wanted} == wanted, f"the node of {host} lacks a variable"

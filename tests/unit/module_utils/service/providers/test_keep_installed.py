@@ -262,3 +262,19 @@ def test_the_operator_can_rename_a_variable(secure: Host) -> None:
     secure.run(redefine=["all"], environment={OLD_NAME: "first"}, **NEWER)
     secure.run(redefine=["all"], environment={NEW_NAME: "first"}, **NEWER)
     assert systemd.read_installed_environment("es") == {NEW_NAME: "first"}
+
+
+@pytest.mark.parametrize(
+    ("version", "is_running", "name"),
+    [("26.0.4", True, OLD_NAME), ("26.0.4", False, NEW_NAME), ("24.10.14", True, NEW_NAME)],
+)
+def test_a_plain_process_keeps_the_old_prefix_while_it_runs_that_version(
+    secure: Host, monkeypatch: pytest.MonkeyPatch, version: str, is_running: bool, name: str
+) -> None:
+    argv = [f"/opt/{version}/KurrentDB", "--config", str(secure.config)]
+    boot = procfs.boot_id() if is_running else "an earlier one"
+    record = {"pid": os.getpid(), "start_time": procfs.start_time(os.getpid()), "boot_id": boot, "argv": argv}
+    (secure.run_dir / "es.pid").write_text(json.dumps(record))
+    monkeypatch.setattr(procfs, "environment", lambda _pid: {OLD_NAME: "first"})
+    secure.run(provider="process", run_dir=str(secure.run_dir), redefine=["all"], **GENERATED, **NEWER)
+    assert secure.running.definition.environment == {name: "first"}
