@@ -144,7 +144,8 @@ def _search_other_storage(task: Task, hosts: t.Sequence[str]) -> bool:
         if command := _read(task, host, _LIST):
             return bool(task.call_on(host, catalog.list_away, str(command)))
     if any(_read(task, host, _RECEIVE) for host in on_linux):  # a restore would find a backup by its name
-        raise ConfigError(f"{_RECEIVE} is set, but {_LIST} is not")
+        hint = "Set it to a command that prints the names of the backups there, or to `echo NAME` if you know one"
+        raise ConfigError(f"{_RECEIVE} is set, but {_LIST} is not", hint=hint)
     return False
 
 
