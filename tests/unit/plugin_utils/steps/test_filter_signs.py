@@ -12,6 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import fi
 from tests.doubles.steps import make_task
 
 ENCRYPTED = {"options": {"Transform": "aes-gcm"}, "environment": {}}
+FORMERLY_ENCRYPTED = {"options": {"EncryptionAtRest": {"Enabled": True}}, "environment": {}}
 ARCHIVED = {"options": {}, "environment": {"KURRENTDB_ARCHIVE__ENABLED": "true"}}
 PLAIN = {"options": {"StreamExistenceFilterSize": 0}, "environment": {}}
 
@@ -20,6 +21,7 @@ PLAIN = {"options": {"StreamExistenceFilterSize": 0}, "environment": {}}
     ("node", "schedule", "was_used", "is_told"),
     [
         (ENCRYPTED, "Sun 04:00", True, True),
+        (FORMERLY_ENCRYPTED, "Sun 04:00", True, True),
         (ARCHIVED, "Sun 04:00", True, True),
         (ENCRYPTED, "Sun 04:00", False, False),
         (ENCRYPTED, "", True, False),
