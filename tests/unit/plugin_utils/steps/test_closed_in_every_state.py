@@ -125,7 +125,7 @@ def test_other_storage_counts(command: str, count: int) -> None:
 
 
 def test_other_storage_that_no_command_lists_is_unknown() -> None:
-    with expect(empty_start.UNKNOWN):
+    with pytest.raises(TaskFailure, match=f"{empty_start.UNKNOWN}: .*`echo NAME`"):
         requirements.check(prepare("site", eventstore_backup_receive="fetch"))
     assert list_holds(prepare("site", eventstore_backup_receive="fetch", new_cluster="orders")) == []
     assert list_holds(prepare("site", eventstore_backup_receive="fetch", eventstore_backup_list="true")) == []
