@@ -111,8 +111,11 @@ def check(action: Action) -> None:
 def _are_holders_empty(action: Action) -> bool:
     """Tell whether only hosts without data have the file, as a reused host or one from an image does."""
     holders = kept_secrets.survey(action).list_hosts(FOUND)
-    nodes = [node for host in holders for node in action.preflight_results.get(host, {}).get("nodes", [{}])]
-    return bool(holders) and all(node.get("has_data") is False for node in nodes)
+    for host in holders:
+        nodes = action.preflight_results.get(host, {}).get("nodes")
+        if nodes is None or any(node.get("has_data") is not False for node in nodes):
+            return False
+    return bool(holders)
 
 
 def _refuse_leftovers(action: Action, owner: str) -> t.NoReturn:
