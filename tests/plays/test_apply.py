@@ -125,10 +125,10 @@ def test_an_upgrade_waits_for_its_confirmation_and_goes_on_after_a_kill(orders: 
 
     orders.variables["upgrade_accept"] = "26.0.4"
     kill_at_second_turn(orders)
-    (upgraded,) = [host for host in orders.hosts if orders.read_info(host)["dbVersion"].startswith("26.0.4")]
+    (upgraded,) = [host for host in orders.hosts if orders.read_info(host)["esVersion"].startswith("26.0.4")]
     pid = orders.find_node(upgraded).pid
     assert "after rolling_upgrade, site\n" in orders.play("apply")
-    assert all(orders.read_info(host)["dbVersion"].startswith("26.0.4") for host in orders.hosts)
+    assert all(orders.read_info(host)["esVersion"].startswith("26.0.4") for host in orders.hosts)
     assert read_running(orders, "StatsPeriodSec") == {"50"}
     assert orders.find_node(upgraded).pid == pid
     orders.check()
