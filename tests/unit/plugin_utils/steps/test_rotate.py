@@ -112,6 +112,7 @@ def site(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> t.Iterator[Site]:
         monkeypatch.setattr(kept_secrets, "require_majority", mock.Mock())
         monkeypatch.setattr(kept_authority, "find_own_folder", lambda *_given: None)
         monkeypatch.setattr(requirements, "list_pending_changes", mock.Mock(return_value=[]))
+        monkeypatch.setattr(requirements, "check_hosts", mock.Mock())
         monkeypatch.setattr(job_logins, "update", mock.Mock(return_value=False))
         monkeypatch.setattr(report, "show", made.lines.append)
         for module in (access, after_start, first_passwords, rotate, rotation):
@@ -125,8 +126,10 @@ def make(version: str = "26.0.4", hosts: t.Sequence[str] = HOSTS, *, check: bool
     variables = {
         "preflight_plan": made,
         "ansible_play_hosts": list(hosts),
+        "ansible_play_hosts_all": given.get("ansible_play_hosts", list(hosts)),
         "ansible_inventory_sources": ["hosts.yml"],
         "ansible_facts": {},
+        "hostvars": {host: {} for host in hosts},
         "eventstore_users": [SHOP],
     }
     task: t.Any = make_task({**variables, **given}, check=check)
@@ -139,7 +142,8 @@ def make(version: str = "26.0.4", hosts: t.Sequence[str] = HOSTS, *, check: bool
 def run(site: Site, task: t.Any) -> str:
     """Run the steps of the playbook that need no host, and return the output."""
     course = rotate.begin(task)
-    rotate.set_passwords(task)
+    if course["sets_early"]:
+        rotate.set_passwords(task)
     rotate.finish(task, has_restarted=course["restarts"])
     return "\n".join(site.lines)
 
@@ -147,7 +151,7 @@ def run(site: Site, task: t.Any) -> str:
 def test_a_rotation_replaces_the_administrators_and_the_ca_but_no_application(site: Site) -> None:
     site.keep(add_authority())
     course = rotate.begin(make())
-    assert course == {**course, "renews": True, "restarts": True, "has_leader": True}
+    assert course == {**course, "renews": True, "restarts": True, "has_leader": True, "sets_early": True}
     assert site.read("admin") == "old"  # the hosts have the new one first
     assert (site.kept.pending, site.kept.former_ca) == (ALL, create_authority().certificate)
     bridge = x509.load_pem_x509_certificate(site.kept.ca_bridge.encode())
@@ -192,6 +196,69 @@ def test_a_listed_user_loses_only_a_generated_password(site: Site, listed: t.Any
     said = run(site, make(eventstore_users=[{"name": "ops", **listed}]))
     assert site.read("ops") == after if after else site.read("ops") != before
     assert "because they are yours: the passwords of ops" in said
+
+
+@pytest.mark.parametrize(
+    ("name", "listed", "given"),
+    [
+        ("ops", [], {}),
+        ("ops", [{"name": "ops", "state": "disabled"}], {}),
+        ("shop", [{**SHOP, "state": "disabled"}], {"rotate_users": "shop"}),
+    ],
+)
+def test_a_disabled_user_does_not_come_back_with_its_old_password(
+    site: Site, name: str, listed: t.Any, given: t.Any
+) -> None:
+    before = site.read(name)
+    site.nodes.users[name].is_disabled = True
+    site.nodes.forget_history()
+    run(site, make(eventstore_users=listed, **given))
+    assert site.nodes.users[name].is_disabled
+    assert site.read(name) == site.kept.users.get(name, site.read(name)) != before
+
+
+def test_without_a_restart_or_a_renewal_each_password_is_set_once(site: Site) -> None:
+    """A node that keeps old logins would refuse the second password of ops in every run."""
+    run(site, make("5.0.11", HOSTS[:1]))
+    assert site.nodes.changes().count("POST /users/ops/command/reset-password") == 1
+
+
+def test_a_host_that_has_dropped_out_of_the_restart_leaves_the_rotation_unfinished(site: Site) -> None:
+    rotate.begin(make())
+    with pytest.raises(TaskFailure, match="rotation-unfinished") as failure:
+        rotate.finish(make(ansible_play_hosts=["es1", "es2"], ansible_play_hosts_all=HOSTS), has_restarted=True)
+    assert ("es3" in str(failure.value), site.kept.pending) == (True, ALL)
+
+
+def test_what_would_refuse_the_restart_refuses_before_any_change(site: Site, monkeypatch: pytest.MonkeyPatch) -> None:
+    """While the CA changes, site could not cure it."""
+    site.keep(add_authority())
+    fault = Problem("cannot-start", "a directory of its unit is missing", "").facts()
+    task = make()
+    task.preflight_results = {"es2": {"start_faults": [fault]}}
+    with pytest.raises(TaskFailure, match="cannot-start"):
+        rotate.begin(task)
+    monkeypatch.setattr(requirements, "check_hosts", mock.Mock(side_effect=TaskFailure("another version")))
+    with pytest.raises(TaskFailure, match="another version"):
+        rotate.begin(make())
+    assert site.kept == add_authority()
+
+
+@pytest.mark.parametrize(
+    ("kept", "hosts", "given", "words"),
+    [
+        (KEPT, ["es2", "es3"], {}, "es1 is left out, but has the leader.*move_leader"),
+        (KEPT, ["es2", "es3"], {"rotate_users": "shop"}, "es1 is left out, but has the leader"),
+        (None, ["es1", "es2"], {}, "es3 is left out, but its node runs.*stop --limit es3"),
+    ],
+)
+def test_an_excluded_host_may_neither_lead_nor_run_while_the_ca_changes(
+    site: Site, kept: Secrets | None, hosts: list[str], given: t.Any, words: str
+) -> None:
+    site.keep(kept or add_authority())
+    with pytest.raises(EventStoreError, match=words):
+        rotate.begin(make(ansible_play_hosts=hosts, **given))
+    assert (site.kept, site.nodes.changes()) == (kept or add_authority(), [])
 
 
 def test_it_names_what_it_has_not_replaced(site: Site) -> None:
@@ -294,8 +361,6 @@ def test_the_state_of_the_cluster_can_forbid_a_rotation(site: Site, monkeypatch:
     site.give(admin="changed")
     refuse("the password of user admin is wrong", make("5.0.11"))  # where no certificate can regain it
     site.keep(add_authority())
-    site.living = ["es1", "es3"]
-    refuse("would shut out es3, and leave 1 running", make(ansible_play_hosts=["es1", "es2"]))
     moved = [Problem("data-left-behind", "the data are elsewhere", "").facts()]
     monkeypatch.setattr(requirements, "list_pending_changes", lambda *_given: moved)
     refuse("could not restart afterwards", make())
