@@ -60,6 +60,12 @@ def runs(provider: str) -> bool:
     return provider == "systemd" or (provider == "auto" and BOOTED.is_dir())
 
 
+def read_version() -> int:
+    """Return the version of the running systemd; 0 if it does not tell."""
+    number = re.search(r"\d+", programs.said("systemctl", "show", "--property=Version"))
+    return int(number[0]) if number else 0
+
+
 def read_installed_environment(name: str) -> dict[str, str]:
     """Read back what ``render_environment`` has written for a service."""
     text = read_if_exists(UNITS / f"{name}.env") or ""

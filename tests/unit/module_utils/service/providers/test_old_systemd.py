@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.states 
 
 PLUGINS = Path(__file__).parents[5] / "plugins"
 LINE_MAX = 2048
+# Each of these is in src/core/load-fragment-gperf.gperf.m4 of systemd 219, and none of IGNORED is.
 KNOWN = {
     "Unit": "After AssertPathExists Before Description RequiresMountsFor Wants",
     "Service": """CPUQuota CapabilityBoundingSet Environment EnvironmentFile ExecReload ExecStart ExecStartPost
@@ -36,7 +37,7 @@ IGNORED = {
         ProtectKernelModules ProtectKernelTunables ProtectProc RestrictNamespaces RestrictRealtime RestrictSUIDSGID""",
     "it ignores ProtectSystem=strict too, so they are writable": "ReadWritePaths TemporaryFileSystem",
     "it stops no service for a killed child anyway": "OOMPolicy",
-    "it ignores a RuntimeDirectory with a slash too": "RuntimeDirectoryPreserve",
+    "it ignores a RuntimeDirectory with a slash too, so systemd-tmpfiles makes that": "RuntimeDirectoryPreserve",
     "its effect is tested, and nftables takes over": "IPAddressDeny",
     "servers also have the former name, and timers start jobs again": "StartLimitIntervalSec",
     "it only ends a job that hangs": "RuntimeMaxSec",

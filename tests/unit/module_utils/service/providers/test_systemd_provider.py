@@ -67,6 +67,7 @@ def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Systemd:
     made = Systemd(tmp_path)
     monkeypatch.setattr(systemd, "UNITS", tmp_path)
     monkeypatch.setattr(systemd, "BOOTED", tmp_path)
+    monkeypatch.setattr(unit_files, "TMPFILES", tmp_path)
     monkeypatch.setattr(programs, "run", made.run)
     monkeypatch.setattr(atomic, "sync_tree", lambda _path: made.told.append("sync"))
     monkeypatch.setattr(os, "fsync", lambda _descriptor: None)
@@ -278,3 +279,33 @@ def test_the_run_directory_that_a_managers_unit_names_exists_before_the_next_boo
         host.state["FragmentPath"] = str(host.unit)
         assert not host.install(**manager).changed
         (host.units / "run/es").rmdir()
+
+
+MANAGER: t.Any = {"kind": "manager", "user": "es", "group": "staff", "writable": ("/data",)}
+
+
+@pytest.mark.parametrize(
+    ("version", "needs_rule"), [("systemd 219", True), ("234", True), ("235", False), ("252.39-1", False), ("", False)]
+)
+def test_a_manager_has_its_directory_after_a_boot(host: Systemd, version: str, needs_rule: bool) -> None:
+    host.state["Version"], rule = version, unit_files.TMPFILES / "es.conf"
+    host.install(check=True, **MANAGER)
+    assert not rule.exists()
+    host.install(**MANAGER)
+    assert rule.exists() == needs_rule
+    assert not needs_rule or rule.read_text().endswith("\nd /run/eventstore/es 0750 es staff\n")
+    assert not host.install(**MANAGER).changed
+    host.install(False)
+    assert not rule.exists()
+
+
+TEMPORARY = ["/tmp", "/var/tmp"]  # noqa: S108 -- only their names
+
+
+@pytest.mark.parametrize(
+    ("version", "more"), [(231, []), (232, [*TEMPORARY, "/run/eventstore/es"]), (237, TEMPORARY), (238, [])]
+)
+def test_a_manager_and_its_nodes_can_write_their_temporary_files(host: Systemd, version: int, more: list[str]) -> None:
+    host.state["Version"] = str(version)
+    host.install(**MANAGER)
+    assert systemd.read_installed_writable("es") == ["/data", *more]
