@@ -10,7 +10,7 @@
     name: eventstore.cluster.services
     tasks_from: take_turn.yml
   vars:
-    services_decides: turn.begin
+    services_decides: turn.begin_alone
     services_work: service.yml
     preflight_plan: "{{ hostvars[inventory_hostname].preflight_plan | combine(scale_step.turn.running) }}"
     services_state: "{{ scale_step.turn.state }}"

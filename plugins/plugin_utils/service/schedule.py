@@ -25,6 +25,7 @@ class Turn:
     is_rehearsed: bool = False  # a dry run takes the turn too
     runs_hooks: bool = True
     spares_leader: bool = True  # it waits for the other hosts if this one has the leader
+    is_alone: bool = True  # no other host has its turn meanwhile, so those that have begun are done
 
 
 class Stage(enum.Enum):

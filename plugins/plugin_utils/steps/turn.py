@@ -80,7 +80,7 @@ def decide(task: Task) -> Decision:
         return _NOT_NOW
     schedule.advance(task.host, Stage.BEGUN)
     has_hooks = turn.runs_hooks and bool(read_settings(task).keys() - {"patch"})
-    if has_hooks and turn.done and read_settings(task).get("after") and not task.is_dry_run:
+    if has_hooks and turn.is_alone and read_settings(task).get("after") and not task.is_dry_run:
         _announce_hooks(task)
     return {"is_now": True, "has_hooks": has_hooks, "services": list(turn.services)}
 
@@ -93,6 +93,12 @@ def _announce_hooks(task: Task) -> None:
 
 def begin(task: Task) -> StepResult:
     """Do as ``decide`` in a play that has chosen this host by itself, and prints no summary after a failure."""
+    schedule.assign(task, task.host, Turn("", is_rehearsed=True, spares_leader=False, is_alone=False))
+    return decide(task)
+
+
+def begin_alone(task: Task) -> StepResult:
+    """Do as ``begin`` in a play that takes one host after the other, so that a failure names those that are done."""
     schedule.assign(task, task.host, Turn("", is_rehearsed=True, spares_leader=False))
     return decide(task)
 
@@ -148,6 +154,8 @@ def fail(task: Task) -> StepResult:
     """End the playbook after a failed turn, with the state of the cluster and the hosts that are done."""
     turn, lines = schedule.find_turn(task.host), _describe_hooks(task)
     if not (turn and turn.done):
+        if turn and turn.is_alone:
+            show(f"{task.host} has failed in its turn. Done so far: {', '.join(_list_finished(task)) or 'none'}.")
         for line in lines:
             show(line)
         return pass_on(task)

@@ -206,7 +206,7 @@ def test_a_failure_says_whether_the_host_is_drained(
     turn.decide(make())
     hooks._keep(make(), found)
     assert said in fail(monkeypatch, "es1", variables)[0].lines[0]
-    turn.begin(make())  # as in scale, which has no summary
+    turn.begin(make())  # as in an operator's play, which has no summary
     assert turn.fail(make(**t.cast("t.Any", variables)))["failed"]
     assert said in " ".join(capsys.readouterr().out.split())
 
@@ -217,3 +217,11 @@ def test_a_turn_with_hooks_first_names_the_hosts_that_are_done(capsys: pytest.Ca
     assert capsys.readouterr().out == ""
     turn.decide(make("es2", eventstore_turn={"after": ["undrain.yml"]}))
     assert "es2: its turn begins (done so far: es1)" in capsys.readouterr().out
+
+
+def test_a_turn_without_a_summary_names_the_hosts_that_are_done(capsys: pytest.CaptureFixture[str]) -> None:
+    turn.begin_alone(make("es1"))
+    turn.begin_alone(make("es2", eventstore_turn={"after": ["undrain.yml"]}))
+    assert "es2: its turn begins (done so far: es1)" in capsys.readouterr().out
+    assert turn.fail(make("es2", **t.cast("t.Any", DRAIN)))["failed"]
+    assert "es2 has failed in its turn. Done so far: es1." in capsys.readouterr().out
