@@ -2,8 +2,8 @@
 ---
 breaking_changes:
   - >-
-    ``replace`` and ``scale`` refuse to start a new node if a host cannot ban the lost address, as on Windows or without systemd, or if ``lost`` has only a
-    DNS name. Destroy or wipe the old host, and add ``-e destroyed_hosts=lost``.
+    ``replace`` and ``scale`` refuse to replace or remove a lost host if a host cannot ban its address, as on Windows or without systemd, or if ``lost`` has
+    only a DNS name. Destroy or wipe the old host, and add ``-e destroyed_hosts=lost``.
   - >-
     When new hosts replace a lost majority, ``site`` refuses if it knows fewer lost addresses than voters have new ones. With DNS discovery it usually knows
     none. Pass them in ``lost``, or add ``-e destroyed_hosts=lost``.
@@ -23,4 +23,10 @@ bugfixes:
   - A host that ``replace`` or ``scale`` adds gets the record of the variables with which your own playbook has deployed the other hosts.
   - The unit of the replication port's firewall did not load before systemd 239, so ``site`` failed on Ubuntu 18.04 and CentOS 7.
   - Starting or stopping the service ``nftables`` opened the replication port. Run ``site`` to get the drop-in that prevents this.
+  - Before systemd 235, as on CentOS 7 and Ubuntu 16.04, a manager did not start after a reboot, because its directory below ``/run`` was missing. Run ``site``.
+  - >-
+    On systemd 232 to 237, as on Ubuntu 18.04, ``/tmp`` was read-only for a manager and its nodes. On these systems only, ``site`` changes the manager's unit
+    in a way that needs a ``rolling_restart``.
+  - >-
+    ``replace`` and ``scale`` refuse an address in ``lost`` whose host has ``eventstore_leaving`` and still runs. They banned it while its vote was needed.
   - Before systemd 230, a server that had failed to start five times in ten seconds stayed down.

@@ -54,6 +54,7 @@ def shut_out(task: Task) -> StepResult | None:
 
 def begin(task: Task) -> StepResult | None:
     """Ban a lost majority in a task before ``keep``, so that all hosts learn whether one has failed to."""
+    replaced.list_destroyed(task.plan, _read(task, DESTROYED), ())  # refuses a wrong value before the first change
     if not (given_up := findings.recall_verdict(task.plan).given_up):
         return None
     result = _bring(task, given_up, is_required=True)
@@ -93,17 +94,21 @@ def _bring(task: Task, lost: t.Sequence[str], *, is_required: bool) -> StepResul
 
 
 def _check_destroyed(task: Task, destroyed: t.Sequence[str], lost: t.Sequence[str], change: ShutOut | None) -> None:
-    """Refuse to spare a host whose node answers. The controller asks, because a ban can keep the hosts from it."""
-    admitted, banned = replaced.list_admitted(task.plan), replaced.list_banned(fences.collect_looks(task))
-    ports = {Endpoint.parse(endpoint["address"], names=True).port for endpoint in task.plan["endpoints"]}
+    """Refuse to spare a host whose node answers, and warn of an address that may be mistyped."""
+    banned = replaced.list_banned(fences.collect_looks(task))
     for address in destroyed:
-        if address not in admitted and (address in banned or address in lost):
-            _require_silent([str(Endpoint(address, port)) for port in sorted(ports)])
-        elif address not in lost and not (change and address in change["changes"]):
+        if address in banned or address in lost:
+            _require_silent(task, address)
+        elif not (change and address in change["changes"]):
             task.warn(f"{DESTROYED} names {address}, which was not banned")
 
 
-def _require_silent(endpoints: t.Sequence[str]) -> None:
+def _require_silent(task: Task, address: str) -> None:
+    """Refuse if a former host answers. The controller asks, because a ban can keep the hosts from it."""
+    if address in replaced.list_admitted(task.plan):
+        return
+    ports = {Endpoint.parse(endpoint["address"], names=True).port for endpoint in task.plan["endpoints"]}
+    endpoints = [str(Endpoint(address, port)) for port in sorted(ports)]
     for endpoint in filter(firewall.is_reached, endpoints):
         text = f"its host was declared destroyed, but a server answers at {endpoint}"
         remedy = Remedy("Wipe that host, or remove its node, and then", Again())
@@ -115,10 +120,14 @@ def give_up(task: Task, gossip: GossipFacts, rules: Rules) -> list[str]:
     plan, looks = task.plan, task.preflight_results
     absent = scaling.list_absent_voters(plan, gossip, looks, with_stopped=True)
     if rules.deploys:
-        lost = [*absent, *filter(is_ip, _read(task, LOST))]
-        found = replaced.give_up(plan, gossip, looks, lost, _read(task, DESTROYED))
+        banned, stated = replaced.list_banned(looks), _read(task, DESTROYED)
+        lost = [address for address in absent if address not in banned]  # a banned host has had its successor
+        lost += filter(is_ip, _read(task, LOST))
+        found = replaced.give_up(plan, gossip, looks, lost, stated)
         if isinstance(found, Problem):
             raise TaskFailure.of([found.facts()])
+        for address in replaced.list_destroyed(plan, stated, lost):
+            _require_silent(task, address)
         absent = found
     else:
         for warning in replaced.warn_of_given_up(plan, absent):

@@ -62,12 +62,13 @@ def find_shortfall(
     if not new:
         return None
     voting = list_voting_nodes(plan)
-    survivors = [node for node in index_seen_nodes(looks).values() if node.get("has_data")]
+    survivors = {name: node for name, node in index_seen_nodes(looks).items() if node.get("has_data")}
     # A cluster that grows has no lost voters, and neither has one whose former voters are still in the inventory.
-    size = min(node.get("cluster_size") or plan["cluster_size"] for node in survivors)
+    size = min(node.get("cluster_size") or plan["cluster_size"] for node in survivors.values())
     vacant = size - (len(voting) - len(new)) - len(list_former_voters(plan, looks))
     hosts = list(dict.fromkeys(name.partition("/")[0] for name in new))
-    known = [name for name in dict.fromkeys(lost) if is_ip(name) or name in hosts]
+    in_use = {address for name in survivors for address in _list_names(plan, name.partition("/")[0])}
+    known = [name for name in dict.fromkeys(lost) if (is_ip(name) or name in hosts) and name not in in_use]
     return Shortfall(hosts, known) if len(known) < min(len(hosts), vacant) else None
 
 

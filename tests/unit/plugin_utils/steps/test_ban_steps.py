@@ -92,6 +92,21 @@ def test_a_lost_majority_is_banned_whole(inventory: str, changes: t.Any, options
         assert bans.give_up(task, SILENT, get_rules("site")) == expected
 
 
+def test_an_earlier_ban_without_effect_is_not_taken_for_a_lost_voter() -> None:
+    looks = look(plan("123"), "2", "5", AFTER_REPLACE)
+    looks["es2"]["deployed"]["not_shut_out"] = ["10.0.0.3"]
+    with pytest.raises(TaskFailure, match=r"only 10\.0\.0\.1 is known"):
+        bans.give_up(make(plan("256"), looks), SILENT, get_rules("site"))
+
+
+@pytest.mark.parametrize("destroyed", ["10.0.0.3", "lost"])
+def test_a_lost_majority_is_not_spared_while_one_of_it_answers(monkeypatch: pytest.MonkeyPatch, destroyed: str) -> None:
+    monkeypatch.setattr(bans.firewall, "is_reached", lambda endpoint: endpoint == "10.0.0.3:2113")
+    task = make(plan("256"), look(plan("123"), "2", "5"), destroyed_hosts=destroyed)
+    with pytest.raises(TaskFailure, match="lost-node-runs"):
+        bans.give_up(task, SILENT, get_rules("site"))
+
+
 def test_with_dns_only_the_operator_knows_the_lost_addresses() -> None:
     task = make(plan("256", "es.example.org"), look(plan("123", "es.example.org"), "2", "56"))
     with pytest.raises(TaskFailure, match="none is known"):
@@ -147,6 +162,7 @@ def test_a_ban_that_is_not_in_force_does_not_count() -> None:
     [
         ("125", "5", [], [], True),
         ("125", "5", ["10.0.0.4"], [], False),
+        ("125", "5", ["10.0.0.2"], [], True),  # a slip: that is a survivor
         ("125", "5", ["es5"], ["lost"], False),
         ("12456", "56", [], [], False),  # es4 is not inspected, and the cluster grows
     ],
@@ -172,6 +188,15 @@ def test_replace_refuses_a_host_that_cannot_ban_and_site_goes_on(answer: banning
 def test_a_destroyed_host_needs_no_ban(destroyed: str) -> None:
     task = make(plan("124"), look(plan("123"), "12", "4"), lost="10.0.0.3", destroyed_hosts=destroyed)
     assert (bans.shut_out(task), bans.describe(task)) == (None, [])
+
+
+@pytest.mark.parametrize(("is_leaving", "is_alive"), [(True, True), (True, False), (False, True)])
+def test_the_address_of_a_leaving_voter_is_not_banned_while_it_runs(is_leaving: bool, is_alive: bool) -> None:
+    planned = {**plan("123"), "hosts": {**plan("123")["hosts"]}}
+    planned["hosts"]["es3"] = {**planned["hosts"]["es3"], "leaving": is_leaving}
+    member = {"host": "es3", "address": "10.0.0.3:2113", "is_alive": is_alive, "asked": True}
+    found = scaling.check_lost_are_dead(t.cast("t.Any", planned), t.cast("t.Any", {"members": [member]}), ["10.0.0.3"])
+    assert [problem.code for problem in found] == (["lost-node-runs"] if is_leaving and is_alive else [])
 
 
 def test_a_dns_name_cannot_be_banned() -> None:
@@ -206,8 +231,9 @@ def test_no_ban_is_lifted_for_a_running_node_or_a_name(monkeypatch: pytest.Monke
     with pytest.raises(TaskFailure, match="lost-node-runs"):
         bans.keep(task := make(plan("124"), looks, destroyed_hosts="10.0.0.3"))
     task.call.assert_not_called()
-    with pytest.raises(ConfigError, match="expected IP addresses"):
-        bans.keep(make(plan("124"), looks, destroyed_hosts="es3"))
+    for step in (bans.begin, bans.keep):  # the first comes before any change
+        with pytest.raises(ConfigError, match="expected IP addresses"):
+            step(make(plan("124"), looks, destroyed_hosts="es3"))
 
 
 @pytest.mark.parametrize(
