@@ -17,7 +17,7 @@ from .stopping.cluster_options import ClusterOptions
 from .stopping.peers import ClusterClient
 
 # The defaults of the times in the option ``cluster``, in seconds.
-TIMES = {"settle": 1.0, "wait": 15.0, "stall": 120.0, "calm": 2.0}
+TIMES = {"settle": 2.0, "wait": 15.0, "stall": 120.0, "calm": 2.0}
 
 
 class Output(t.Protocol):
