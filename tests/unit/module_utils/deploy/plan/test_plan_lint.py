@@ -230,7 +230,7 @@ WRONG = [
         machines(node2={"eventstore_tuning": 1}),
         ["unknown-variable"],
         ["node2", "eventstore_tuning"],
-        "another prefix",
+        "Delete it, or give it another prefix",
         id="unknown",
     ),
     pytest.param(
