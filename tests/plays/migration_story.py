@@ -81,8 +81,9 @@ def follow_migration_guide(reader: Reader) -> None:
     publish(yaml.safe_load(inventory)["new"]["vars"]["eventstore_version"])
     add_repository(ADDRESSES)
     render_tcp_inventory(reader, inventory, chapter.take("EnableExternalTcp"))
-    for words in (".adopt ", ".take_over ", ".certificates ", "ansible-vault encrypt", ".site "):
+    for words in (".adopt ", ".take_over ", ".site "):
         enter(words)
+    reader.write("certificates/ca/ca.crt", on("es1", "cat /etc/eventstore/certs/ca/ca.crt"))  # for the test's clients
 
     rehearsal = enter(".migrate ")
     assert "TCP is off on orders26. No such client was seen" in rehearsal

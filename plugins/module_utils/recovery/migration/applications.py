@@ -221,8 +221,8 @@ class Applications(t.NamedTuple):
             return
         if node.has_tls:
             yield (
-                f"Port {node.http.port} serves only HTTPS, also for discovery. Let the clients trust the CA in "
-                f"{self.settings.ca}"
+                f"Port {node.http.port} serves only HTTPS, also for discovery. Let the clients trust the CA of "
+                f"{self.new.name}"
             )
         if node.has_tls and node.has_atompub:
             yield "Let HTTP clients send their password with the first request, because the server does not ask for it"

@@ -19,14 +19,13 @@ if t.TYPE_CHECKING:
 
 
 class ClientSettings(t.NamedTuple):
-    """``name``: the DNS name that the operator moves to the new hosts. ``ca``: its directory on the controller.
+    """``name``: the DNS name that the operator moves to the new hosts.
 
     ``passwords``: the users for whom the switch sets a password that is not known to be their old one. None if they
     use an undefined variable, as in a run without the vault.
     """
 
     name: str = ""
-    ca: str = ""
     passwords: t.Sequence[str] | None = ()
 
 
@@ -38,7 +37,7 @@ def read_inventory(
     names = {name for name, _password in logins - {old_login}}
     names |= {str(user.get("name")) for user in users or () if user.get("generate_password")}
     passwords = None if users is None else sorted(names)
-    return ClientSettings(plan.get("client_name", ""), (plan["tls"] or {}).get("ca", ""), passwords)
+    return ClientSettings(plan.get("client_name", ""), passwords)
 
 
 def find_plugin_port(found: settings.Settings) -> int | None:

@@ -34,7 +34,7 @@ HTTP, TCP, INSECURE = {"EnableAtomPubOverHttp": True}, {"EnableExternalTcp": Tru
 PLAIN = {**TCP, "DisableExternalTcpTls": True}
 BOTH_PORTS = {"ExtSecureTcpPort": 1115}
 CLIENT = {"address": "10.9.0.1", "name": "", "is_old": None}
-NAMED = ClientSettings("es.test", "certificates/ca")
+NAMED = ClientSettings("es.test")
 
 
 def describe(name: str, version: str, *options: t.Mapping[str, object], config: str = "/none") -> Cluster:
