@@ -1,11 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Writes the page of metrics from the manager's table; --check compares it."""
+"""Writes the page of metrics from the manager's table and the alert rules; --check compares it."""
 
 from __future__ import annotations
 
+import re
 import sys
+import textwrap
 import typing as t
 from pathlib import Path
+
+import yaml
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "collections"), str(ROOT)]
@@ -13,20 +17,24 @@ sys.path[:0] = [str(ROOT / "collections"), str(ROOT)]
 from es_manager.metrics import METRICS  # noqa: E402 -- needs the path
 
 PAGE = ROOT / "docs/docsite/rst/metrics.rst"
+RULES = ROOT / "examples/prometheus/alerts.yml"
 
 HEAD = """\
 ..
   SPDX-License-Identifier: GPL-3.0-or-later
 
-  Written by scripts/generate/metrics.py from es_manager/metrics.py.
+  Written by scripts/generate/metrics.py from es_manager/metrics.py and examples/prometheus/alerts.yml.
 
 .. _ansible_collections.eventstore.cluster.docsite.metrics:
 
 Metrics and alerts
 ==================
 
-Each built-in manager serves these metrics at ``/metrics`` on its external port, and in clusters without managers the
-exporter. `The guide <monitoring.rst>`__ says how to collect them.
+This page lists the metrics, and the `alerts <#alerts>`__ that use them. `Monitoring <monitoring.rst>`__ says how to
+collect them.
+
+The exporter on each host serves the metrics of the first table at ``/metrics``. In a cluster with managers, each
+manager serves them on its external port instead.
 """
 SERVED = """\
 Metrics of the nodes themselves
@@ -45,17 +53,17 @@ with ``kurrentdb_``; alerts and dashboard find both.
    * - ``…_statuses``
      - name, status
      - 23.10
-     - The latest is the current one: Leader or Follower of a node.
+     - The node's states, such as Leader and Follower. The one with the latest time stamp is the current state.
    * - ``…_projection_status``
      - projection, status
      - 24.10
-     - 1 for the status of each projection; Faulted is told from 24.10.5 on. Only the leader's count: a former leader
-       can go on with old ones. On 24.10, a faulted projection that was removed stays until the node restarts.
+     - 1 for the status of each projection. Faults appear from 24.10.5 on. Trust only the leader's values, because a
+       former leader can keep old ones. On 24.10, a faulted projection that was removed stays until the node restarts.
    * - ``…_persistent_sub_parked_messages``
      - event_stream_id, group_name
      - 24.10
-     - Messages that no consumer could process. Only the leader's count. After an election it is 0 for a group that
-       has no checkpoint yet, although the messages are still parked.
+     - Messages that no consumer could process. Trust only the leader's value. After an election it is 0 for a group
+       that has no checkpoint yet, although the messages are still parked.
    * - ``…_projection_running``
      - projection
      - 24.10
@@ -109,12 +117,13 @@ ALERTS = """\
 Alerts
 ------
 
-`alerts.yml <../../../examples/prometheus/alerts.yml>`__ has each alert's condition, and says what to do when it fires.
+These are the rules in `alerts.yml <../../../examples/prometheus/alerts.yml>`__. In a message, Prometheus replaces
+the words in capitals with the value and the labels.
 """
 
 
 def page() -> str:
-    """The page: the tables of the metrics, and a link to the alerts."""
+    """The page: the tables of the metrics, and the alerts."""
     metrics = [(f"``{each.name}``", each.kind, ", ".join(each.labels), each.servers, each.help) for each in METRICS]
     parts = [
         HEAD,
@@ -123,7 +132,27 @@ def page() -> str:
         SERVED,
         ALERTS,
     ]
+    for group in yaml.safe_load(RULES.read_text(encoding="utf-8"))["groups"]:
+        parts += [_describe_alert(rule) for rule in group["rules"]]
     return "\n".join(parts)
+
+
+def _describe_alert(rule: t.Mapping[str, t.Any]) -> str:
+    """Return an entry of a definition list: when the alert fires, its message and advice, and its condition."""
+    delay = "at once" if rule["for"] == "0m" else f"after {rule['for']}"
+    title = f"``{rule['alert']}`` ({rule['labels']['severity']}, {delay})"
+    notes = rule["annotations"]
+    text = _replace_templates(f"{notes['summary']}. {notes['description']}")
+    body = textwrap.fill(text, 160, initial_indent="  ", subsequent_indent="  ", break_on_hyphens=False)
+    condition = textwrap.fill(" ".join(rule["expr"].split()), 96, break_on_hyphens=False, break_long_words=False)
+    return f"{title}\n{body}\n\n  .. code-block:: text\n\n{textwrap.indent(condition, ' ' * 6)}\n"
+
+
+def _replace_templates(text: str) -> str:
+    """Put placeholders in place of Prometheus's templates. Of a choice, the branch ``else`` is the usual one."""
+    text = re.sub(r"\{\{ if .*?\{\{ else \}\}(.*?)\{\{ end \}\}", r"\1", text)
+    text = re.sub(r"\{\{ \$labels\.(\w+) \}\}", lambda found: found[1].upper(), text)
+    return re.sub(r"\{\{ \$value.*?\}\}B?", "VALUE", text)
 
 
 def _table(head: t.Sequence[str], rows: t.Iterable[t.Sequence[str]]) -> str:

@@ -92,7 +92,10 @@ def test_the_site_gets_a_front_page_groups_and_links_to_built_pages(tmp_path: Pa
     assert ":caption: Getting started\n\n   docsite/concepts\n" in pages["index"]
     assert "<docsite/restore.html#undo-a-deletion>" in pages["index"]
     assert "<../es_config_module.html>" in pages["own-playbooks"]
-    assert "(``CHANGELOG.md`` in the source)" in pages["install"]
+    assert "(``examples/prometheus/alerts.yml`` in the source)" in pages["metrics"]
+    assert "`changelog <changelog.html>`__" in pages["install"]
+    assert "Changelog <docsite/changelog>" in pages["index"]
+    assert "<troubleshooting.html#misnumbered-events>" in pages["changelog"]
     assert re.findall(r"<\S+\.(?:rst|py|yml)\b\S*>`", "".join(pages.values())) == []
 
 
