@@ -6,10 +6,12 @@ sections:
       - concepts
       - install
       - deploy
+      - security
       - inventory
       - manager-nodes
       - windows
       - take-over
+      - licence
   - title: Operation
     toctree:
       - daily-operation
@@ -24,6 +26,7 @@ sections:
   - title: Backup and recovery
     toctree:
       - backup
+      - containers
       - restore
       - failover
       - troubleshooting

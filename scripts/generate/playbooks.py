@@ -95,6 +95,23 @@ Suggested commands include your inventory, login and vault arguments. A command 
 options and ``--limit``. If your command line has a password or a variable of your own, the message says "the same
 command with ..." instead of printing it. Add such variables yourself to any other suggested command.
 
+Options for waiting and recovery
+--------------------------------
+
+The playbooks that wait for the cluster take the first two options. The third is for those that deploy or start nodes.
+
+``quorum_timeout`` (default ``60``)
+  Seconds without progress after which a `wait for the cluster <concepts.rst#timeouts>`__ fails.
+
+``quorum_until``
+  What the playbook waits for at its end. ``quorum`` needs a leader and a majority in sync, which suits a cluster that
+  lacks a host. ``healthy`` also needs every server to answer without a problem. ``steady`` also needs a time without
+  an election or a restart. Each playbook has its own default.
+
+``preflight_last_version``
+  Confirms that the data on every host belong to the inventory's version, although another version ran last. Set it to
+  that version. It is needed to `go back to an older version <upgrade.rst#rolling-back-a-finished-upgrade>`__.
+
 Shared options
 --------------
 

@@ -2,6 +2,13 @@
 ---
 # Include this file, do not import it: the other hosts must stay outside of the blocks, or Ansible sends them into a rescue too.
 # All hosts run confirm_hooks.yml afterwards.
+#
+# before_hooks.yml writes a marker on the host, and after_hooks.yml removes it. A run that finds one tries the hooks "after":
+# - If they succeed, it goes on.
+# - If they fail, it repeats "before" and "after" together, and stops if that fails too.
+# - If they fail, the earlier run had failed in a hook "before", and the host still needs its restart, it leaves the hooks until
+#   that restart. With upgrade_pause, it repeats both kinds at once, because it may never reach that host.
+# - If it has other hooks "after" than the marker names, it warns, and leaves the marker for a run that has them.
 - name: Record which hosts wait for these hooks
   eventstore.cluster.es_step: {run: hooks.resume}
   register: services_resumed

@@ -407,7 +407,7 @@ CROSSINGS: tuple[Crossing, ...] = (
         span("26.2.0", _ANY),
         "source code of 26.2",
         before=f"Get a licence that includes MULTI_NODE_CLUSTER: without it, each node shuts down. {SET_KEY}",
-        guide="limits.rst#setting-the-key",
+        guide="licence.rst#setting-the-key",
         clusters=True,
     ),
     Crossing(
