@@ -28,8 +28,10 @@ def run(monkeypatch):
         monkeypatch.setattr(query, "ask", ask or (lambda *_arguments: views or [node(n, HEALTHY) for n in (1, 2, 3)]))
         task = MagicMock(action="eventstore.cluster.es_gossip_facts", async_val=0, args=args, check_mode=check)
         connection = MagicMock(
-            transport="winrm" if windows else "ssh", spec=["transport", "_shell", "has_native_async"]
+            transport="winrm" if windows else "ssh",
+            spec=["transport", "_shell", "has_native_async", "has_option", "become"],
         )
+        connection.become, connection.has_option.return_value = None, False  # it needs no password
         connection._shell = powershell.ShellModule() if windows else sh.ShellModule()
         action = es_gossip_facts.ActionModule(
             task=task,

@@ -167,7 +167,8 @@ def report_gap(host: str, text: str, addresses: t.Sequence[str], destroyed: t.Se
 
 def report_hosts(plan: Plan, looks: HostStates) -> t.Iterator[Problem]:
     """Yield for playbook status the hosts that a banned address reaches, or that still have a lifted ban."""
-    banned, admitted = list_banned(looks), list_admitted(plan)
+    banned = list_banned(looks)
+    admitted = list_admitted(plan) if banned else []
     for host, look in looks.items():
         if host not in plan["hosts"] or plan["hosts"][host]["leaving"]:
             continue

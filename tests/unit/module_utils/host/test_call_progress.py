@@ -28,7 +28,7 @@ def test_listing_and_searching_a_log_are_progress_that_the_controller_can_read(
     def read_mark() -> None:
         with socket.socket(socket.AF_UNIX) as client:
             client.connect(f"\0{name}")
-            marks.append(client.recv(1000).splitlines()[1])
+            marks.append(client.recv(1000).splitlines()[2])
 
     def serve(_call: str, **_how: bool) -> dict[str, str]:
         read_mark()

@@ -149,7 +149,8 @@ def test_nodes_beyond_the_fence_are_not_asked(controller: Controller, monkeypatc
 
 
 def test_no_ca_is_made_for_nodes_whose_ca_is_elsewhere(controller: Controller, tmp_path: Path, monkeypatch) -> None:
-    monkeypatch.setattr(steps, "make_authority", lambda *_where, is_dry_run: {"is_dry": is_dry_run, "msg": ""})
+    made = {"changed": True, "msg": ""}
+    monkeypatch.setattr(steps, "make_authority", lambda *_where, is_dry_run: {**made, "is_dry": is_dry_run})
     controller.served = [b""]
     assert controller.run(steps.create_authority, check=True)["is_dry"]
     controller.served.append(PAIR.der)

@@ -54,7 +54,7 @@ def machine(request, monkeypatch, tmp_path):
     made = []
 
     def make(before: str = ":", timeout: int = 0) -> relays.Relay:
-        login = SimpleNamespace(host="es1", python=f"{sys.executable} -S")
+        login = SimpleNamespace(host="es1", address="es1", python=f"{sys.executable} -S")
         login.connection = lambda: request.param(before, timeout)
         made.append(relays.Relay(login))
         return made[-1]
