@@ -13,6 +13,7 @@ from ...module_utils.deploy.fence.record import list_own_nodes
 from ...module_utils.deploy.reports import overview
 from ...module_utils.deploy.reports.result import Result
 from ...module_utils.host.coordination import Note, Notes
+from ...module_utils.service.result_types import AnyResult
 from ..common import admin_login, modules
 from ..common.action import TaskFailure
 from ..common.remote import notes
@@ -64,6 +65,18 @@ class _Foreseen(t.NamedTuple):
     new_root: str = ""
 
 
+class _CompareOptions(t.TypedDict):
+    run: t.Literal["apply.compare"]
+    will_restart: bool
+
+
+class _Compared(AnyResult):
+    could_ask: bool
+    users: list[str]
+    definitions: str
+
+
+_COMPARE = modules.Module[_CompareOptions, _Compared]("es_step")
 _UPGRADE_NOTES: Notes[str] = Notes("note of an upgrade")
 _CHECKED: Note[_Checked] = Note("checked for apply")
 _FORESEEN: Notes[_Foreseen] = Notes("foreseen")
@@ -138,8 +151,8 @@ def decide(task: Task) -> StepResult:
 
     planned = _plan_restarts(task, checked, foreseen)
     will_restart = any(due.hosts for due in planned.due.values())
-    arguments = {"run": "apply.compare", "will_restart": will_restart}
-    compared = modules.require_success(task.run_step("es_step", arguments, check=True))
+    comparison = _COMPARE({"run": "apply.compare", "will_restart": will_restart})
+    compared = modules.require_success(comparison.run(task, check=True))
     planned.add(Part.SITE, _describe_site(task, checked.first, compared["users"]), task.plan["hosts"])
     if compared["definitions"]:
         planned.add(Part.DEFINITIONS, compared["definitions"])
@@ -201,7 +214,7 @@ def _describe_site(task: Task, first: First, user_changes: t.Sequence[str]) -> s
     return "; ".join([*parts, *(f"user {change}" for change in user_changes)])
 
 
-def compare(task: Task, *, will_restart: bool) -> StepResult:
+def compare(task: Task, *, will_restart: bool) -> _Compared:
     """Return what would change of the ``users`` and the ``definitions``. ``decide`` runs this step in check mode.
 
     Refuse another password or default ACL: playbook site would fail on them at its end, and definitions set them.

@@ -86,7 +86,7 @@ def test_an_administrator_that_the_inventory_has_gained_is_created_with_its_righ
 ) -> None:
     wanted = [Wanted("shop", "of-shop"), *listed]
     monkeypatch.setattr(first_passwords, "find_former_login", Mock(return_value=AdminLogin("admin", "generated")))
-    monkeypatch.setattr(access, "_read_users", Mock(return_value=wanted))
+    monkeypatch.setattr(access, "read_users", Mock(return_value=wanted))
     monkeypatch.setattr(access, "_connect", Mock(return_value=Access(Mock(), "3.4.0", Mock(), wanted, {})))
     monkeypatch.setattr(Access, "update", lambda cluster, **_how: ([each.groups for each in cluster.users], []))
     action = mark(make_action("3.4.0", is_new=False), names_acl=False)
@@ -95,7 +95,7 @@ def test_an_administrator_that_the_inventory_has_gained_is_created_with_its_righ
 
 def mark(action: t.Any, *, names_acl: bool) -> t.Any:
     action.preflight_results["es1"] |= {"first_passwords_marker": "/marker", "is_created_with_acl": names_acl}
-    action._task = SimpleNamespace(check_mode=False)
+    action._task, action.is_dry_run = SimpleNamespace(check_mode=False), False
     return action
 
 
