@@ -10,7 +10,7 @@ minor_changes:
     the CA to a play on the application's servers."
   - status - it warns a year before the CA expires.
 breaking_changes:
-  - users - once the inventory has a password in place of the generated login, ``admin``, ``ops`` and ``ansible`` lose their generated passwords too. If someone
-    logs in as one of them, first list that user with a password in ``eventstore_users``.
+  - users - once the inventory has a password in place of the generated login, the others of ``admin``, ``ops`` and ``ansible`` get a password that nobody
+    keeps. If someone logs in as one of them, first list that user in ``eventstore_users``, with a password if it has a generated one.
   - renew_certificates - it fails if the certificates are due but the CA expires as soon. Replace the CA, with ``rotate_secrets`` if it is a generated one.
   - Safari, and programs that trust the CA through Apple's keychain, reject certificates of ten years. For them, keep the CA on the controller.

@@ -52,14 +52,17 @@ def _retire_generated_logins(task: Task) -> list[str]:
     """End all generated passwords of administrators. The file changes last, so an interrupted run is repeated."""
     kept = kept_secrets.read(task)
     if task.is_dry_run:
-        return ["The generated passwords of the administrators would no longer log in"]
+        return [
+            "The generated login would end. Unless they are the login or in eventstore_users, admin, ops and ansible "
+            "would get a password that nobody keeps"
+        ]
     retired = rotation.retire_logins(kept)
     names = rotation.set_passwords(task, admin_login.find_lasting(task), retired, of_admins=True)
     try:
         kept_secrets.change(task, retired)
     except HostError as error:
         task.warn(f"The hosts still show the generated login, which no longer works: {error}")
-    return [f"{name}: its generated password no longer logs in" for name in names]
+    return [f"{name}: its former password no longer logs in" for name in names]
 
 
 def _describe(change: str, *, is_dry_run: bool) -> str:
