@@ -18,8 +18,8 @@ from ...module_utils.database.integrity import checked_numbers, event_numbers
 from ...module_utils.deploy.deployed.changes import list_undeployed_options
 from ...module_utils.deploy.deployed.types import index_own_nodes
 from ..common.playbook_options import read_given
-from ..deploy import access, filter_note
-from . import deploy_services
+from ..deploy import access
+from . import deploy_services, filter_signs
 
 if t.TYPE_CHECKING:
     from ...module_utils.config.plan_types import Plan
@@ -81,7 +81,7 @@ def _list_losing_filter(task: Task, deployed: t.Mapping[str, DeployedServer]) ->
         server = deployed[name]
         is_in_file = filter_state.may_be_on(str(server["version"]), server["options"] or {})
         is_unknown = server["running"] and name not in running
-        if running.get(name, is_in_file) or (is_unknown and filter_note.was_used(task)):
+        if running.get(name, is_in_file) or (is_unknown and filter_signs.was_used(task)):
             losing.append(name)
     return losing
 

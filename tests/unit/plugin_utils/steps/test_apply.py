@@ -31,7 +31,12 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action i
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import agenda
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy.agenda import Part
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import apply, apply_checks, apply_restarts
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import (
+    apply,
+    apply_checks,
+    apply_restarts,
+    filter_signs,
+)
 from tests.doubles.logs import Writer
 from tests.doubles.steps import make_task
 
@@ -235,6 +240,14 @@ def test_an_obstacle_counts_only_for_a_restart_and_before_site(cluster: Cluster,
     assert said in cluster.refuse()
     cluster.reasons = []
     assert list(cluster.decide()) == ["site"]
+
+
+def test_a_node_that_does_not_tell_may_have_the_filter_if_a_host_has_its_file(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(apply_restarts, "_ask_for_filters", lambda _task, _names: {"es1/database": False})
+    monkeypatch.setattr(filter_signs, "_may_have_had_filter", lambda _task, host: host == "es1")
+    assert "stream-filter-on: es2/database, es3/database" in cluster.refuse()
 
 
 def test_the_filter_stays_on_until_the_data_are_verified(cluster: Cluster) -> None:
