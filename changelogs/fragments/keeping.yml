@@ -4,7 +4,7 @@ breaking_changes:
   - site - refuses a cluster with generated secrets whose hosts have none of its former addresses, because it may be a copy that could administer the
     original. If you have given all hosts other addresses, run ``site -e keep_secrets=NAME`` once. For a copy, run ``rotate_secrets``.
   - site - refuses to give new hosts certificates from a directory ``certificates`` whose CA it has used for other addresses. To rebuild a cluster on
-    other addresses, set ``eventstore_certificates`` to that directory. Commit the new file ``certificates/ca/addresses``.
+    other addresses, run ``site -e keep_secrets=NAME`` once. Commit the new file ``certificates/ca/addresses``.
 minor_changes:
   - Up to 5.x, the hosts also keep ``cluster.secrets`` in the data directory. Run ``site`` once to write it.
 security_fixes:

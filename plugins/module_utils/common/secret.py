@@ -41,9 +41,14 @@ _PREFIXED = re.compile("(?:EVENTSTORE_|KURRENTDB_)(.+)", re.IGNORECASE)
 _CIPHERTEXT = re.compile(r"ENC\[[^\]]+\]")  # SOPS writes ENC[AES256_GCM,data:...]
 
 
+def is_encrypted(secret: object) -> bool:
+    """Tell whether a secret is still the encrypted text of SOPS."""
+    return bool(_CIPHERTEXT.fullmatch(str(secret).strip()))
+
+
 def require_decrypted(secret: object, where: str) -> None:
     """Raise ConfigError for a secret that is still encrypted. Call it only to set one, as one in use must work."""
-    if _CIPHERTEXT.fullmatch(str(secret).strip()):
+    if is_encrypted(secret):
         raise ConfigError(
             "expected the decrypted secret, but got the encrypted text of SOPS, which anyone with the file can read",
             where=where,

@@ -7,6 +7,7 @@ import os
 import typing as t
 
 from ..common.errors import Problem, ServiceError
+from ..config import cluster_secrets
 from ..host.files import locations
 from . import data_directory, gate
 
@@ -50,8 +51,8 @@ class LocalPaths:
         return data_directory.find(directory, salvage=True) is not None
 
     def has_files(self, directory: str) -> bool:
-        """Tell whether a directory has any file of a database or an index."""
-        return bool(gate.survey(directory).known)
+        """Tell whether a directory has any file of a database or an index. The secrets precede the first start."""
+        return any(name != cluster_secrets.FILE for name in gate.survey(directory).known)
 
 
 def require_own(planned: Directories, in_use: Directories | None, was: str | None, paths: Paths, refused: str) -> None:

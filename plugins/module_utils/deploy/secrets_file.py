@@ -61,6 +61,7 @@ def write(target: Target, text: str, outdated: Outdated, *, check: bool) -> bool
         is_left = bool(target.former) and _is_left_behind(Path(target.former), file, wanted, outdated)
         if not check:
             for each in files:
+                atomic.clear(each)
                 atomic.write(each, text.encode(), mode=cluster_secrets.MODE)
             if is_left:
                 _replace_with_link(Path(target.former), file)

@@ -24,7 +24,7 @@ from ...module_utils.host.files import atomic
 from ..common import current_playbook, host_calls, kept_authority, kept_secrets
 from ..common.action import Action, TaskFailure
 from ..common.playbook_options import read_given
-from ..common.secrets_query import FOUND
+from ..common.secrets_query import ABSENT, FOUND
 
 if t.TYPE_CHECKING:
     from ...module_utils.config.plan_types import Plan
@@ -40,7 +40,7 @@ def is_copy(action: Action) -> bool:
     kept = kept_secrets.read(action)
     if not (kept.password or kept.ca_key or kept.users):
         return False
-    if kept.pending == COPY:  # it has its own, which the nodes have yet to get
+    if kept.pending == COPY or kept_secrets.survey(action).is_generated:  # its own, which the nodes have yet to get
         return False
     former = _list_former_addresses(action)
     if not former:
@@ -81,10 +81,15 @@ def _has_any(action: Action, addresses: set[str]) -> bool:
     return False
 
 
+def _is_confirmed(action: Action) -> bool:
+    """Tell whether the operator says that these hosts are the cluster itself."""
+    return bool(read_given(action.variables, action._templar).read(KEEP) == action.plan["cluster_name"])
+
+
 def refuse(action: Action) -> None:
     """Raise TaskFailure if the hosts are a copy of another cluster's, unless the operator says that they are not."""
     name = action.plan["cluster_name"]
-    if not is_copy(action) or read_given(action.variables, action._templar).read(KEEP) == name:
+    if not is_copy(action) or _is_confirmed(action):
         return
     kept, former = kept_secrets.read(action), sorted(_list_former_addresses(action))
     owner = kept.cluster or name
@@ -104,6 +109,9 @@ def check(action: Action) -> None:
     if _are_holders_empty(action) and (not kept.belongs_to(name) or is_copy(action)):
         _refuse_leftovers(action, kept.cluster or name)
     refuse(action)
+    if not kept.belongs_to(name) and _are_holders_few(action) and not _is_confirmed(action):
+        renamed = Remedy(f"If {name} is the new name of {kept.cluster}", Playbook("site", {KEEP: name}))
+        _refuse_leftovers(action, kept.cluster, renamed)
     if not kept.belongs_to(name) and current_playbook.find_rules(action.variables).deploys:
         kept_secrets.remember(action, replace(kept, cluster=name))
 
@@ -118,42 +126,46 @@ def _are_holders_empty(action: Action) -> bool:
     return bool(holders)
 
 
-def _refuse_leftovers(action: Action, owner: str) -> t.NoReturn:
+def _are_holders_few(action: Action) -> bool:
+    """Tell whether most hosts lack the file, so that it has come with a reused host, and not from a former name."""
+    known = kept_secrets.survey(action)
+    return 0 < len(known.list_hosts(FOUND)) < len(known.list_hosts(ABSENT))
+
+
+def _refuse_leftovers(action: Action, owner: str, *more: Remedy) -> t.NoReturn:
     problems = []
     for host in kept_secrets.survey(action).list_hosts(FOUND):
         path = kept_secrets.locate(action, host)
         text = f"{path} has the secrets that were generated for the cluster {owner}, which another one must not share"
         move = Shell("", shlex.join(["mv", path, f"{path}.{owner}"]))
         remedy = Remedy(f"If this host no longer belongs to {owner}", move, Again())
-        problems.append(Problem("other-cluster", text, "", host, [remedy]).facts())
+        problems.append(Problem("other-cluster", text, "", host, [remedy, *more]).facts())
     raise TaskFailure.of(problems, _UNCHANGED)
 
 
 def check_found_authority(action: Action) -> None:
     """Refuse a CA of the controller that was made for a cluster of this name on other hosts.
 
-    That concerns only the directory that a run finds without being told. A CA without a record gets that of this plan.
+    That concerns only the directory that a run finds without being told. The record of the CA follows its cluster as
+    hosts come and go. A CA without a record gets that of this plan.
     """
     plan = action.plan
     has_certificates = any(machine["certificates"] for machine in plan["hosts"].values())
     folder = kept_authority.find_created_folder(action, plan["cluster_name"]) if has_certificates else None
     if not folder:
         return
-    record = folder / FOLDER / ADDRESSES
-    if not record.exists():
-        if not action.is_dry_run:
+    record, planned = folder / FOLDER / ADDRESSES, _list_addresses(plan)
+    recorded = record.read_text("utf-8", "replace").split() if record.exists() else []
+    if not recorded or planned.intersection(recorded) or _is_confirmed(action):
+        if planned != set(recorded) and not action.is_dry_run:
             with contextlib.suppress(OSError):  # a directory that is read-only works as it did before
                 record_addresses(folder, plan)
-        return
-    others, planned = record.read_text("utf-8", "replace").split(), _list_addresses(plan)
-    # Over the years, all hosts of a cluster can be replaced. They then have certificates for their own addresses.
-    if planned.isdisjoint(others) and _list_planned_names(plan).isdisjoint(kept_secrets.survey(action).names):
-        text = f"this CA belongs to the cluster at {', '.join(others)}, which the nodes of this one could administer"
-        hint = (
-            "Give this cluster another eventstore_cluster_name, and it gets a CA of its own. If its hosts replace "
-            f"those, set {kept_authority.VARIABLE} to {folder}"
-        )
-        raise TaskFailure.of([Problem("other-cluster", text, hint, str(record.parent)).facts()], _UNCHANGED)
+    # If the record was not kept, all hosts can have been replaced. They then have certificates for their own addresses.
+    elif _list_planned_names(plan).isdisjoint(kept_secrets.survey(action).names):
+        text = f"this CA belongs to the cluster at {', '.join(recorded)}, which the nodes of this one could administer"
+        hint = "Give this cluster another eventstore_cluster_name, and it gets a CA of its own"
+        moved = Remedy("If its hosts replace those", Playbook("site", {KEEP: plan["cluster_name"]}))
+        raise TaskFailure.of([Problem("other-cluster", text, hint, str(record.parent), [moved]).facts()], _UNCHANGED)
 
 
 def record_addresses(folder: Path, plan: Plan) -> None:

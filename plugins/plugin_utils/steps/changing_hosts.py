@@ -29,7 +29,7 @@ def keep_secrets(task: Task) -> StepResult:
 
 def remove_spare(task: Task) -> StepResult | None:
     """Delete the secrets from the data disk of a host that has left."""
-    spare = kept_secrets.locate_spare(task, task.host) if task.host_plan["platform"] == "linux" else ""
+    spare = kept_secrets.locate_on_data_disk(task, task.host) if task.host_plan["platform"] == "linux" else ""
     return {"changed": task.call(secrets_file.remove_spare, spare, check=task.is_dry_run)} if spare else None
 
 

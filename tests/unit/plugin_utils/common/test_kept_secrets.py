@@ -285,3 +285,41 @@ def test_an_outdated_file_in_the_new_directory_does_not_count(hosts: Hosts) -> N
     kept_secrets.follow(action, str(hosts.root / "a/former"))
     kept_secrets.store(action)
     assert hosts.list_passwords()[0] == "new"
+
+
+def test_each_host_links_its_own_former_directory(hosts: Hosts) -> None:
+    hosts.put("former", a=OLD, b=OLD, c=OLD)
+    action = hosts.begin()
+    for action.host in "abc":
+        kept_secrets.follow(action, str(hosts.root / action.host / "former"))
+    for action.host in "abc":
+        kept_secrets.store(action)
+    linked = [(hosts.root / host / "former" / FILE).resolve() for host in "abc"]
+    assert linked == [hosts.root / host / "etc" / FILE for host in "abc"]
+
+
+def test_a_cluster_does_not_move_in_with_the_secrets_of_another(hosts: Hosts) -> None:
+    hosts.put(a=replace(NEW, cluster="billing"))
+    hosts.put("former", a=OLD)
+    with pytest.raises(HostError, match="secrets of the cluster billing"):
+        kept_secrets.follow(hosts.begin(), str(hosts.root / "a/former"))
+
+
+def test_a_host_that_is_not_deployed_yet_keeps_its_data_disk_empty(hosts: Hosts) -> None:
+    """The account of the services does not get a directory that has a file of root."""
+    hosts.plan["version"] = "5.0.11"
+    action = hosts.begin("b")
+    kept_secrets.remember(action, NEW)
+    kept_secrets.store(action)
+    assert (hosts.list_passwords(), hosts.list_passwords("data")) == (["new", "new", ""], ["", "new", ""])
+    action.host = "a"
+    kept_secrets.store(action)
+    assert hosts.list_passwords("data") == ["new", "new", ""]
+
+
+def test_the_file_of_a_killed_write_is_removed(hosts: Hosts) -> None:
+    hosts.put(a=OLD, b=OLD, c=OLD)
+    left = hosts.root / "a/etc" / f".{FILE}.1.new"
+    left.write_text(NEW.format())
+    kept_secrets.change(hosts.begin(), NEW)
+    assert not left.exists()

@@ -11,6 +11,7 @@ from unittest.mock import Mock
 import pytest
 from ansible.errors import AnsibleConnectionFailure
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import users
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.access import Access
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Unauthorized
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.streams import RIGHTS
@@ -23,6 +24,8 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.admin_lo
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import access, after_start, first_passwords
 
 ATOMPUB = "EnableAtomPubOverHttp"
+ENCRYPTED = "ENC[AES256_GCM,data:c2VjcmV0,iv:aXY=,tag:dGFn,type:str]"
+SHOP = {"state": "present", "full_name": "shop", "groups": []}
 
 
 def make_action(
@@ -91,6 +94,26 @@ def test_an_administrator_that_the_inventory_has_gained_is_created_with_its_righ
     monkeypatch.setattr(Access, "update", lambda cluster, **_how: ([each.groups for each in cluster.users], []))
     action = mark(make_action("3.4.0", is_new=False), names_acl=False)
     assert t.cast("object", access.update(action, AdminLogin("ann", "new"))[0]) == [None, ["$admins"]]
+
+
+@pytest.mark.parametrize(
+    ("password", "found", "is_refused"),
+    [(ENCRYPTED, users.GONE, True), (ENCRYPTED, SHOP, False), ("plain", users.GONE, False)],
+)
+def test_a_new_user_with_the_encrypted_text_of_sops_is_refused_before_any_change(
+    password: str, found: t.Any, is_refused: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    accounts = users.Users([Mock()], None, "admin", "typed")
+    monkeypatch.setattr(accounts, "log_in", Mock())
+    monkeypatch.setattr(accounts, "_read_user", lambda *_given: found)
+    monkeypatch.setattr(accounts, "_add_clients_group", list)
+    monkeypatch.setattr(accounts, "_find_default_passwords", lambda _coming: [])
+    monkeypatch.setattr(access, "_connect", lambda _action, _login, wanted: Mock(accounts=accounts, users=wanted))
+    monkeypatch.setattr(access, "read_users", lambda *_given: [Wanted("shop", password)])
+    action = make_action("26.0.4", is_new=False)
+    action.variables["eventstore_users"] = [{"name": "shop"}]
+    problems = access.check_encrypted_passwords(action)
+    assert ["shop: expected the decrypted" in problem.text for problem in problems] == [True] * is_refused
 
 
 def mark(action: t.Any, *, names_acl: bool) -> t.Any:

@@ -129,6 +129,43 @@ def test_a_node_that_moves_to_another_address_of_its_host_is_no_copy(known: t.An
     assert known.secrets == KEPT
 
 
+def test_new_secrets_are_no_copy_beside_the_certificates_of_a_hosts_image(known: t.Any) -> None:
+    known.names = ELSEWHERE
+    copied_secrets.refuse(generate(version="24.10.4"))
+    assert known.secrets.ca_key
+
+
+def test_the_file_that_a_reused_host_has_kept_is_not_taken_for_a_renaming(known: t.Any) -> None:
+    action = make_action(FULL)
+    action.plan["cluster_name"] = "staging"
+    known.hosts, known.text = list(action.plan["hosts"]), KEPT.format()
+    known.kinds = {**dict.fromkeys(known.hosts, kept_secrets.ABSENT), "es2": kept_secrets.FOUND}
+    known.names = [machine["int_ip"] for machine in action.plan["hosts"].values()]
+    with pytest.raises(TaskFailure, match=r"other-cluster: es2: .* generated for the cluster orders"):
+        copied_secrets.check(action)
+    action.variables["keep_secrets"] = "staging"
+    copied_secrets.check(action)
+    assert known.secrets.cluster == "staging"
+
+
+@pytest.mark.parametrize("is_confirmed", [False, True], ids=["one host is replaced", "all have moved"])
+def test_the_record_of_a_ca_follows_its_cluster(
+    is_confirmed: bool, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(kept_authority, "find_created_folder", lambda *_given: tmp_path)
+    action, record = (
+        make_action(variables={"keep_secrets": "orders"} if is_confirmed else {}),
+        tmp_path / "ca/addresses",
+    )
+    planned = sorted(machine["int_ip"] for machine in action.plan["hosts"].values())
+    before = ["192.0.2.1", *([] if is_confirmed else planned[1:])]
+    record.parent.mkdir()
+    record.write_text("\n".join(before))
+    for action.is_dry_run, expected in ((True, before), (False, planned)):
+        copied_secrets.check_found_authority(action)
+        assert record.read_text().split() == expected
+
+
 def test_a_ca_of_the_controller_serves_only_the_hosts_of_its_cluster(
     known: t.Any, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -14,17 +14,19 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import k
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import changing_hosts
 
 
-def make_task(data: Path, *, is_leaving: bool = True, is_dry_run: bool = False) -> t.Any:
+def make_task(data: Path, *, is_leaving: bool = True, is_dry_run: bool = False, version: str = "5.0.11") -> t.Any:
     machine = {"platform": "linux", "leaving": is_leaving, "nodes": [{"data": [str(data)]}]}
-    plan = {"version": "5.0.11", "hosts": {"es3": machine}}
+    plan = {"version": version, "hosts": {"es3": machine}}
     task = Mock(host="es3", plan=plan, host_plan=machine, is_dry_run=is_dry_run)
     task.call = lambda function, *given, **how: function(*given, **how)
     return task
 
 
-def test_the_data_disk_of_a_host_that_has_left_loses_the_secrets(tmp_path: Path) -> None:
+@pytest.mark.parametrize("version", ["5.0.11", "22.10.5"], ids=["5.x", "upgraded since"])
+def test_the_data_disk_of_a_host_that_has_left_loses_the_secrets(tmp_path: Path, version: str) -> None:
     (tmp_path / FILE).touch()
-    runs = [changing_hosts.remove_spare(make_task(tmp_path, is_dry_run=each)) for each in (True, False, False)]
+    tasks = [make_task(tmp_path, is_dry_run=each, version=version) for each in (True, False, False)]
+    runs = [changing_hosts.remove_spare(task) for task in tasks]
     assert runs == [{"changed": True}, {"changed": True}, {"changed": False}]
     assert not (tmp_path / FILE).exists()
 
