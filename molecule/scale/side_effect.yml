@@ -58,6 +58,13 @@
       failed_when: scale_units.stdout != ''
       loop: [node4, node5]
 
+    - name: They no longer have the generated secrets
+      ansible.builtin.command: machine exec {{ item }} find /etc/eventstore /var/lib/eventstore -name cluster.secrets
+      changed_when: false
+      register: scale_secrets
+      failed_when: scale_secrets.rc != 0 or scale_secrets.stdout != ''
+      loop: [node4, node5]
+
     - name: A machine that has left, and serves another cluster, keeps the settings of that cluster's timers
       ansible.builtin.shell: |
         machine exec node1 cat /etc/systemd/system/es-cluster1.service |
