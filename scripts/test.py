@@ -26,7 +26,10 @@ IN_FILES = "--durations 10 --dist loadfile --no-loadscope-reorder"
 ROLL = "tests/plays/test_rolling.py::test_a_changed_option_is_rolled_out_under_appends_with_the_master_last"
 LIFE_CYCLE = "tests/plays/test_life_cycle.py"
 # What depends on Ansible's private names.
-INTERNALS = "tests/unit/plugin_utils/common/test_ansible_internals.py tests/plays/test_variable_precedence.py"
+INTERNALS = (
+    "tests/unit/plugin_utils/common/test_ansible_internals.py tests/plays/test_variable_precedence.py "
+    "tests/plays/test_repeated_work.py"
+)
 # The unit tests of what only tests use.
 TOOLS = "tests/unit/lab tests/unit/doubles tests/unit/soak tests/unit/scripts"
 # The unit tests of the backup repository. Many start rclone, which costs a tenth of a second for each request.
