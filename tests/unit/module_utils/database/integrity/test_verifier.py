@@ -125,7 +125,8 @@ def test_a_corrupt_node_is_scavenged_only_on_request(db: Path) -> None:
     params = {"name": "es2/database", "data": str(db), "log": str(db), "state": "scavenged", "every": 0}
     params |= {"cluster": {}, "user": "", "password": ""}
     with (
-        mock.patch.multiple(scavenge, job_lock=mock.DEFAULT, Admin=mock.DEFAULT),
+        mock.patch.object(scavenge, "job_lock"),
+        mock.patch.object(scavenge.stored_login, "FollowingAdmin"),
         mock.patch(f"{scavenge.__name__}.server_scavenge.Scavenge") as server,
     ):
         server().admin.version = "5.0.11"
