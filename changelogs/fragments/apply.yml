@@ -10,3 +10,5 @@ breaking_changes:
     wrapper is meant to go on, name the host in ``lost``, leave it out with ``--limit``, or run ``meta: clear_host_errors`` before the import.
   - >-
     ``upgrade_accept`` in the inventory no longer confirms the risks of ``upgrade_abandon``, because a reverted merge can bring it back. Pass it with ``-e``.
+bugfixes:
+  - On ansible-core 2.16, a turn with hooks ended the playbook with "Error when evaluating variable in dynamic parent include path".

@@ -16,8 +16,9 @@
         run: "{{ services_decides | default('turn.decide') }}"
       register: services_turn
 
+    # To load an import in the included file, ansible-core 2.16 evaluates this name again, without the host's variables.
     - name: Do the work, between the operator's hooks if there are any
-      ansible.builtin.include_tasks: "{{ 'with_hooks.yml' if services_turn.has_hooks else services_work }}"
+      ansible.builtin.include_tasks: "{{ 'with_hooks.yml' if services_turn.has_hooks | default(false) else services_work }}"
       when: services_turn.is_now
   rescue:
     - name: Show the cluster, and stop the playbook
