@@ -74,7 +74,7 @@ releases:
       breaking_changes:
         - 'A new cluster does not keep the password ``changeit``, and ``ops`` gets
           a random one unless ``eventstore_users`` lists it. ``eventstore_first_passwords``
-          of the role ``preflight`` is gone. To keep the default passwords, set ``eventstore_admin_password:
+          of the role ``preflight`` is gone, so delete it. To keep the default passwords, set ``eventstore_admin_password:
           changeit``.'
         - A new cluster does not use a folder ``certificates`` whose CA was created
           for another cluster. To share that CA, set ``eventstore_certificates``.
@@ -98,7 +98,9 @@ releases:
         - An HTML report has the mode 0600, because it can name streams. To publish
           one, change its mode.
         - 'Discovery is by seeds unless ``eventstore_cluster_dns`` is set. If you
-          have relied on the default name, add ``eventstore_cluster_dns: cluster1.eventstore.local``.'
+          have relied on the default name, as an inventory from an earlier ``adopt``
+          can, add ``eventstore_cluster_dns: cluster1.eventstore.local``.
+          Until then, even ``restore`` refuses that inventory.'
         - For managers under systemd, an ``eventstore_run_dir`` below ``/tmp``, ``/var/tmp``
           or ``/dev``, or in memory outside ``/run``, is refused, because the manager
           would not start at boot. Remove the variable.
@@ -112,7 +114,8 @@ releases:
           while the index is not in memory. If you write the configuration with your
           own task of ``es_config``, add that option yourself.'
         - If you deploy with variables that only your playbook sets, a run that lacks
-          them is refused (``missing-variables``). Move them to the inventory.
+          them is refused (``missing-variables``), from the next deployment on. Move
+          them to the inventory.
         - In a clone, ``make lab`` and the tests need Python 3.15. If you lack it,
           run ``pipx run uv python install 3.15``. The collection itself needs no
           newer Python than before.
@@ -259,7 +262,8 @@ releases:
         \ now, because the restart\n   in step 5 hides them, and a scavenge can erase\
         \ them.\n4. Run ``users --check`` and ``site --check --diff``, and correct\
         \ the inventory if they show a change that you do not want. If ``users`` has\
-        \ changes\n   that you want, run it. Then run ``site`` on all hosts. It updates\
+        \ changes\n   that you want, run it. Skip ``users`` if you keep ``changeit``, because\
+        \ it fails for that password. Then run ``site`` on all hosts.\n   It updates\
         \ the units and the timers, and restarts no node.\n5. Run ``rolling_restart``,\
         \ and then ``status``.\n6. If you use the alert rules and the dashboard in\
         \ ``examples``, copy them again.\n\n**If you have ever used one of these releases**,\
