@@ -142,6 +142,7 @@ def _read_logins(task: Task) -> clone_task.Logins:
     return clone_task.Logins(own, kept_users.provide(task, others), old)
 
 
+@restore_host.tell_undo_on_failure()
 def remove_copies(task: Task) -> StepResult:
     """DELETE the copies with new passwords from this host, and on the first host from the controller."""
     run, name = restore_host.open_run(task), task.plan["cluster_name"]

@@ -168,6 +168,7 @@ def wait(task: Task) -> StepResult:
     ending = summary.Ending(
         done=done, lines=advice["to_do"], operation=advice, sets_login=not run.request.other_hosts, is_deferred=True
     )
+    notes.keep(restore_host.UNDO, advice["to_do"][-1])
     try:  # with a quorum alone, the last node could still be copying data
         return summary.finish(task, ending).to_result()
     except TaskFailure as failure:
@@ -181,6 +182,7 @@ def wait(task: Task) -> StepResult:
         raise TaskFailure(text, t.cast("list[str] | None", failure.result.get("codes"))) from None
 
 
+@restore_host.tell_undo_on_failure()
 def finish(task: Task) -> StepResult:
     """Record the end of the restore, and remove what only it has needed."""
     run = restore_host.open_run(task)
@@ -188,6 +190,7 @@ def finish(task: Task) -> StepResult:
     return {"changed": restore_host.coordinate(task, run, "tidy") or has_finished}
 
 
+@restore_host.tell_undo_on_failure()
 def summarize(task: Task) -> None:
     """Show the cluster, what was restored, and then the advice."""
     run = restore_host.open_run(task)

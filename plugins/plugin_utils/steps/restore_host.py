@@ -11,6 +11,7 @@ from ...module_utils.cluster.gossip.types import GossipFacts, find_gossip
 from ...module_utils.common.playbooks.table import Operation
 from ...module_utils.database import identity
 from ...module_utils.deploy.checks.all_machines import collect_preflight_results
+from ...module_utils.host.coordination import Note
 from ...module_utils.recovery.repository import settings
 from ...module_utils.recovery.restore.steps import clone_steps, windows_steps
 from ...module_utils.recovery.restore.steps.coordinator import RestoreCoordinator
@@ -33,6 +34,8 @@ if t.TYPE_CHECKING:
     from ...module_utils.recovery.restore.steps.backup_search import Found, Search
     from ...module_utils.recovery.restore.steps.resumption import Nodes
     from ..common.step import Task
+
+UNDO: Note[str] = Note("how to undo the restore")
 
 
 class TaskHost:
@@ -133,6 +136,19 @@ def coordinate(task: Task, run: RestoreRun, step: str) -> bool:
     while run.warnings:
         task.warn(run.warnings.pop(0))
     return has_changed
+
+
+@contextlib.contextmanager
+def tell_undo_on_failure() -> t.Iterator[None]:
+    """Print once how to undo the restore if a step after the wait fails, because the summary then never comes."""
+    try:
+        yield
+    except Exception:
+        with notes.lock_note(UNDO.name):
+            if line := notes.recall(UNDO):
+                terminal.show(line)
+                notes.keep(UNDO, "")
+        raise
 
 
 @contextlib.contextmanager

@@ -288,3 +288,22 @@ def test_a_failed_login_advises_a_command_that_only_finishes_the_restore(given: 
 def test_the_restore_of_some_hosts_leaves_the_users_and_the_jobs_alone() -> None:
     task = Cluster(others=["es3"]).make_task()
     assert (access.finish_restore(task), access.store_login(task)) == (None, None)
+
+
+@pytest.mark.parametrize(
+    "step", [access.finish_restore, access.store_login, clone.remove_copies, restore.finish, restore.summarize]
+)
+def test_a_failure_after_the_wait_says_once_how_to_undo(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], step: t.Any
+) -> None:
+    task, coordinator = Cluster().make_task(), mock.Mock()
+    coordinator.advise.return_value = {"to_do": ["Take a backup.", "To undo the restore: this command"]}
+    monkeypatch.setattr(restore_host, "make_coordinator", lambda *_given: coordinator)
+    monkeypatch.setattr(restore.summary, "finish", mock.Mock())
+    restore.wait(task)
+    for name in ("open_run", "read_request"):
+        monkeypatch.setattr(restore_host, name, mock.Mock(side_effect=ServiceError("it fails")))
+    for _host in HOSTS:
+        with pytest.raises(ServiceError, match="it fails"):
+            step(task)
+    assert capsys.readouterr().out.count("To undo the restore: this command") == 1
