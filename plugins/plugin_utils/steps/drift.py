@@ -42,6 +42,8 @@ class Comparison(t.NamedTuple):
 
 def check_planned(task: Task) -> StepResult:
     """Ask the nodes at their planned addresses. Only unless ``is_as_planned`` are the hosts worth a login."""
+    if path := report.read_html_path(task):
+        task.warn(f"{path} is not written: playbook drift has no HTML report. For JSON, let the name end in .json")
     found = compare(task)
     is_as_planned = not found.problems and len(found.compared) == len(nodes.list_database_nodes(task.plan["endpoints"]))
     if is_as_planned:

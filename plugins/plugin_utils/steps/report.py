@@ -14,7 +14,7 @@ from ansible import constants
 
 from ...module_utils.cluster.gossip.types import GossipFacts
 from ...module_utils.common.errors import ProblemFacts, format_problem_lines
-from ...module_utils.common.playbooks.table import REPORT, get_rules
+from ...module_utils.common.playbooks.table import OWN_PLAY, REPORT, get_rules
 from ...module_utils.config.state_types import get_host_state
 from ...module_utils.deploy.reports import overview
 from ...module_utils.deploy.reports.result import Result, Run, derive_due
@@ -116,7 +116,7 @@ def describe(task: Action, report: Report) -> Result:
 
 def begin_result(task: Action, playbook: str) -> None:
     """Mark the JSON report as unfinished, if the playbook writes one. A bad path so fails before any change."""
-    if REPORT in get_rules(playbook).options and (path := _read_json_path(task)):
+    if _takes_report(playbook) and (path := _read_json_path(task)):
         result_file.begin(path, Run(playbook, "", list(task.variables["hostvars"]), task.is_dry_run))
 
 
@@ -141,7 +141,13 @@ def read_html_path(task: Action) -> str:
     return str(path) if path and not result_file.is_json(path) else ""
 
 
+def _takes_report(playbook: str) -> bool:
+    return playbook == OWN_PLAY or REPORT in get_rules(playbook).options
+
+
 def _read_json_path(task: Action) -> str:
+    if not (result_file.is_begun() or _takes_report(current_playbook.name_begun())):
+        return ""  # a success would outlast a later run that fails
     path = read_given(task.variables, task._templar).read_if_valid(REPORT)  # the check of the options reports it
     return str(path) if result_file.is_json(path) else ""
 

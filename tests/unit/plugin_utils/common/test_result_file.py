@@ -23,7 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.result import Due, Result, derive_due
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import current_playbook
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import report
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import report, role_planning
 from tests.doubles import steps
 
 HOSTS = ["es1", "es2", "es3"]
@@ -195,3 +195,27 @@ def test_playbooks_are_due_in_the_order_of_the_remedies() -> None:
 )
 def test_what_needs_a_person_is_not_due(remedies: list[Remedy]) -> None:
     assert derive_due([drift("es1", *remedies)], HOSTS) == []
+
+
+def test_a_playbook_that_does_not_begin_a_report_writes_no_success(play: Play) -> None:
+    """Its next run could fail, and would leave that success in place."""
+    play.begin("move_data")
+    report.write_result(play.make_task(), Result())
+    assert not play.path.exists()
+
+
+def test_a_role_in_an_own_play_replaces_the_report_of_an_earlier_run(play: Play) -> None:
+    play.path.write_text('{"verdict": "ok"}', encoding="utf-8")
+    task = play.make_task()
+    task.variables.update(groups={"eventstore": []}, eventstore_inventory_group="eventstore")
+    with pytest.raises(TaskFailure, match="no-machines"):
+        role_planning.plan(task, anew=True)
+    assert play.read("playbook", "verdict") == ("", "unfinished")
+
+
+def test_apply_finishes_its_report_after_a_playbook_that_has_none(play: Play) -> None:
+    play.begin("apply")
+    report.announce_result(play.make_task(), Result())
+    play.begin("definitions")
+    report.write_result(play.make_task(), Result(), is_last=True)
+    assert play.read("playbook", "verdict") == ("apply", "ok")

@@ -72,3 +72,10 @@ def test_a_difference_fails_after_the_missing_variables_that_explain_it(task: t.
     ):
         drift.check_deployed(task)
     assert refusal.value.result["codes"] == ["missing-variables", "drift"]
+
+
+def test_a_path_for_html_gets_a_warning(task: t.Any) -> None:
+    task.variables["eventstore_report"], task.warn = "drift.html", mock.Mock()
+    with mock.patch.object(drift, "compare", return_value=drift.Comparison(NODES, [])):
+        drift.check_planned(task)
+    assert "drift.html is not written" in task.warn.call_args.args[0]
