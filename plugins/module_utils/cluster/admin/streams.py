@@ -11,7 +11,7 @@ import typing as t
 import uuid
 
 from ...common import server_traits
-from ...common.errors import FormatError
+from ...common.errors import FormatError, Playbook, Remedy
 from ...common.untrusted_input import parse_json
 from .client import Admin, Change
 from .definitions import ABSENT, PRESENT, Definition, Leader, State, to_camel_case
@@ -156,6 +156,19 @@ class DefaultAcl(Definition):
         event = {"eventId": str(uuid.uuid4()), "eventType": "update-default-acl", "data": data}
         changed = [name for name in {**self.given, **wanted} if not found or wanted[name] != found[name]]
         return [Change("POST", SETTINGS_STREAM, [event], ", ".join(changed))]
+
+
+class KeptAcl(DefaultAcl):
+    """A default ACL that a run without an operator only compares: a change can lock an application out."""
+
+    def changes(self, found: State | None) -> list[Change]:
+        if changes := super().changes(found):
+            raise self.refusal(
+                f"playbook apply does not change it, but it differs from the inventory in {changes[0].text}",
+                "Check that applications keep the rights that they need, or correct the inventory",
+                Remedy("To apply it", Playbook("definitions")),
+            )
+        return []
 
 
 def narrow(
