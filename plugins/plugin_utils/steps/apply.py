@@ -132,7 +132,7 @@ def foresee(task: Task) -> None:
     if not list_own_nodes(look) or not task.host_plan["nodes"]:
         return
     new_root, reasons = "", []
-    if task.host_plan["certificates"] and look.get("running"):
+    if task.host_plan["certificates"]:
         examined = site_look.recall_certificate(task)
         new_root = node_certificates.install(task, node_certificates.Order(), check=True, examined=examined).new_root
     if not checked.first.restarted:  # else the restarts of that playbook apply everything
@@ -146,7 +146,8 @@ def decide(task: Task) -> StepResult:
     checked = notes.need(_CHECKED)
     foreseen = {host: notes.recall(_FORESEEN.of(host)) or _Foreseen() for host in task.plan["hosts"]}
     if root := next((each.new_root for each in foreseen.values() if each.new_root), ""):
-        remedy = Remedy("When they do", Playbook("renew_certificates"))
+        is_running = any(look.get("running") for look in task.preflight_results.values())
+        remedy = Remedy("When they do", Playbook("renew_certificates" if is_running else "site"))
         apply_checks.refuse(f"all clients must first trust the new root CA, {root}", remedy)
 
     planned = _plan_restarts(task, checked, foreseen)
@@ -243,7 +244,7 @@ def _can_ask(task: Task, gossip: GossipFacts) -> bool:
 def _try_definitions(task: Task, *, will_restart: bool, will_upgrade: bool) -> str:
     """Say what playbook definitions will change. An entry may need an option or a version of the same merge."""
     try:
-        changes = t.cast("list[str]", definitions.apply(task)["changes"])
+        changes = t.cast("list[str]", definitions.apply(task, keeps_acl=True)["changes"])
     except ConfigError as error:
         needs_option = will_restart and DEPLOY_OPTION in error.remedies
         if not (needs_option or (will_upgrade and isinstance(error, VersionRefusal))):

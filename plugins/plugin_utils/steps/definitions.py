@@ -24,7 +24,7 @@ from ..common.inventory_variables import Reader
 from ..common.passwords import require_typed_passwords, warn_of_undefined
 from ..common.playbook_options import read_given
 from ..common.remote import notes
-from ..deploy import job_logins
+from ..deploy import agenda, job_logins
 from ..deploy.lasting_secrets import require_logins
 from . import report
 
@@ -42,13 +42,14 @@ _RESET: Spec = {"reset": {"type": "list", "elements": "str", "default": []}}
 CHANGES = Note[list[str]]("changed definitions")
 
 
-def apply(task: Task) -> StepResult:
-    """Change what differs from the inventory."""
+def apply(task: Task, *, keeps_acl: bool = False) -> StepResult:
+    """Change what differs from the inventory. With ``keeps_acl``, or in playbook apply, refuse another default ACL."""
     login, cluster = task.read_login(), task.plan["cluster"]
     given = _read_variables(task, login.password)
     wanted_users = users.read(given["users"], login.user)
     has_acl = any((given["default_acl"] or {}).values())
-    wanted: list[Definition] = [streams.DefaultAcl(given["default_acl"])] if has_acl else []
+    make_acl = streams.KeptAcl if keeps_acl or agenda.find_part(task.variables) else streams.DefaultAcl
+    wanted: list[Definition] = [make_acl(given["default_acl"])] if has_acl else []
     wanted += _read_entries(task, given)
     if not wanted_users and not wanted:
         return {"changes": []}

@@ -12,6 +12,7 @@ from unittest import mock
 import pytest
 from ansible import constants
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import all_definitions, streams, users
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.definitions import (
     DEPLOY_OPTION,
     VersionRefusal,
@@ -26,9 +27,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports 
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import refusals
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import Note, format_note
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import Hold
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import findings, kept_secrets
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import findings, kept_secrets, kept_users
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.step import Task
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import agenda
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy.agenda import Part
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import (
@@ -43,6 +45,7 @@ from tests.doubles.steps import make_task
 OLD, NEW = "24.10.14", "26.0.4"
 GOSSIP: t.Any = {"healthy": True, "has_quorum": True, "master": {"name": "es1/database"}, "members": [], "problems": []}
 PENDING = {"results": [{"item": "database", "restart_needed": ["StatsPeriodSec has changed"]}]}
+SET_DEFINITIONS = apply.definitions.apply
 
 
 class Cluster:
@@ -228,6 +231,52 @@ def test_a_new_root_and_another_password_are_refused(cluster: Cluster) -> None:
     assert "the password of shop" in cluster.refuse()
     cluster.certificates.return_value.new_root = "CN=Other"
     assert "eventstore.cluster.renew_certificates" in cluster.refuse()
+
+
+def test_a_new_root_is_refused_also_while_all_nodes_are_stopped(cluster: Cluster) -> None:
+    for look in cluster.looks.values():
+        look["running"] = []
+    cluster.certificates.return_value.new_root = "CN=Other"
+    refusal = cluster.refuse()
+    assert "must first trust the new root CA" in refusal
+    assert "eventstore.cluster.site" in refusal
+
+
+@pytest.mark.parametrize("is_compared", [True, False], ids=["before any change", "at its turn"])
+def test_definitions_may_not_change_the_default_acl(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch, is_compared: bool
+) -> None:
+    """The ACL has what the inventory gives, but playbook definitions would take write_metadata from everyone."""
+    given = {"user_streams": {right: ["shop"] for right in ("read", "write", "delete")}}
+    found = streams._read_acl({}) | streams.DefaultAcl(given).given
+    monkeypatch.setattr(streams.DefaultAcl, "look", lambda *_given: found)
+    monkeypatch.setattr(streams.DefaultAcl, "check", mock.Mock())
+    monkeypatch.setattr(apply.definitions, "apply", SET_DEFINITIONS)
+    monkeypatch.setattr(apply.definitions, "_read_entries", lambda *_given: [])
+    monkeypatch.setattr(apply.definitions, "_read_variables", lambda *_given: {"users": [], "default_acl": given})
+    monkeypatch.setattr(apply.definitions.nodes, "find_living_nodes", mock.MagicMock())
+    monkeypatch.setattr(all_definitions, "Admin", mock.Mock())
+    monkeypatch.setattr(all_definitions.definitions, "Leader", mock.Mock())
+    monkeypatch.setattr(Task, "load_trust", mock.Mock())
+    monkeypatch.setattr(Task, "read_login", mock.Mock())
+    assert SET_DEFINITIONS(cluster.on(check=True))["changes"] == ["default ACL of streams: user_streams.write_metadata"]
+
+    task = cluster.on(check=True, **({} if is_compared else {agenda.VARIABLE: Part.DEFINITIONS.value}))
+    compare = functools.partial(apply._try_definitions, will_restart=True, will_upgrade=True)
+    with pytest.raises(ConfigError, match=r"write_metadata.*eventstore\.cluster\.definitions"):
+        (compare if is_compared else SET_DEFINITIONS)(task)
+
+
+@pytest.mark.parametrize("is_dry_run", [True, False])
+def test_the_comparison_in_a_real_run_leaves_new_passwords_to_site(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch, is_dry_run: bool
+) -> None:
+    monkeypatch.setattr(kept_secrets, "change", change := mock.Mock())
+    monkeypatch.setattr(kept_secrets, "require_majority", mock.Mock())
+    task = cluster.on(check=True, ansible_check_mode=is_dry_run)
+    (user,) = kept_users.provide(task, [users.Wanted("shop", None, generate_password=True)])
+    assert user.password
+    assert change.called is is_dry_run
 
 
 @pytest.mark.parametrize(
