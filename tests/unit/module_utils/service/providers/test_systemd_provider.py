@@ -150,6 +150,24 @@ def test_a_diff_shows_the_value_of_an_option_that_is_no_secret(host: Systemd) ->
     assert ('EVENTSTORE_STATS_PERIOD_SEC="60"' in shown, "hush" in shown) == (True, False)
 
 
+@pytest.mark.parametrize(
+    ("name", "value"),
+    [
+        ("KURRENTDB_LICENSING__LICENSE_KEY", "hush"),
+        ("KURRENTDB_LICENSE", "hush"),
+        ("DOTNET_Kestrel__Certificates__Default__Password", "hush"),
+        ("DOTNET_FEED_TOKEN", "hush"),
+        ("EVENTSTORE_STORE", "Server=db;Password=hush"),
+    ],
+)
+def test_a_diff_shows_neither_the_former_nor_the_new_secret(host: Systemd, name: str, value: str) -> None:
+    host.install(environment={name: value, "TZ": "UTC"})
+    result = host.install(environment={name: value.replace("hush", "hush2"), "TZ": "UTC"})
+    assert "hush" not in result.before + result.after
+    assert f"\n{name} (new value)\n" in result.after
+    assert 'TZ="UTC"' in result.after
+
+
 @pytest.mark.parametrize(("line", "restarts"), [("OOMPolicy=stop\n", False), ("User=other\n", True)])
 def test_only_a_directive_of_the_process_requires_a_restart(
     host: Systemd, monkeypatch: pytest.MonkeyPatch, line: str, restarts: bool
