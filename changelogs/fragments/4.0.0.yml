@@ -23,6 +23,7 @@ release_summary: |
   **From 2.x or earlier**, install this release, and follow the checklist of 3.0.0 below together with this one. Make the changes that both releases ask for
   before you run any playbook, and run each playbook only once.
 security_fixes:
+  - An environment variable that begins with ``DOTNET_``, ``COMPlus_`` or ``MONO_`` is masked if its name suggests a secret, and so is a licence.
   - >-
     A playbook that a wrapper imports gets the variables of every enabled vars plugin. In 3.0.0, a file of SOPS beside the wrapper was read as plain YAML, so
     its encrypted text, ``ENC[...]``, became the passwords and the backup passphrase. Anyone who has that file knows them. If you deployed that way, follow the

@@ -13,6 +13,7 @@ from .errors import ConfigError
 MASK = "********"
 _TELLING = re.compile("pass|pwd|secret|token|credential|key|connection[-_]?string|headers", re.IGNORECASE)
 _SOUNDING = re.compile("auth", re.IGNORECASE)  # LdapsAuth has a password, and much that is none
+_LICENCE = re.compile("licen[cs]", re.IGNORECASE)
 _PLACE = re.compile("(path|file|folder|dir|directory)$", re.IGNORECASE)  # where a key is, is no secret
 _NAME = re.compile("[A-Za-z0-9_.:-]+")  # and not cn=Keys,dc=example, a group in a section
 # Variables of runtimes and of the collection, none of which holds a password. HTTP_PROXY can.
@@ -69,9 +70,11 @@ def is_secret_option(name: str) -> bool:
 def is_secret_variable(name: str) -> bool:
     """Tell whether an environment variable may hold a secret. All may, except those known to be harmless."""
     if _HARMLESS.fullmatch(name):
-        return False
+        return "__" in name or tells_of_secret(name)  # ASP.NET also takes its settings from DOTNET_ variables
     prefixed = _PREFIXED.fullmatch(name)
-    return not prefixed or "__" in name or is_secret_option(prefixed[1])  # two are before a setting of a plugin
+    if not prefixed or "__" in name or _LICENCE.search(name):  # two are before a setting of a plugin
+        return True
+    return is_secret_option(prefixed[1])
 
 
 def tells_of_secret(name: str) -> bool:
