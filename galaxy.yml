@@ -22,7 +22,8 @@ dependencies: {}
 repository: not published # Galaxy's importer requires a value
 # The collection consists of meta, plugins, roles, playbooks and es_manager with the manual and the examples; lab and tests are in the repository only.
 build_ignore:
-  - .*
+  - ".[!a]*" # all but .ansible-lint, which Galaxy's importer reads
+  - .ansible
   - __pycache__
   - "*.tar.gz"
   - Makefile

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What Galaxy does with an upload: build the collection, import it, and take no warning for an answer."""
+"""What Galaxy does with an upload: build the collection, import it, and take no warning for an answer.
+
+--without-lint leaves out the importer's ansible-lint, which it kills after three minutes, as on a busy computer.
+"""
 
 from __future__ import annotations
 
@@ -15,7 +18,6 @@ import clean_tree
 import yaml
 
 SKIPPED = 77
-# The check ansible-lint is stricter, reads the same files, and takes as long as all the rest of an import.
 WITHOUT_LINT = {"GALAXY_IMPORTER_RUN_ANSIBLE_LINT": "false"}
 
 
@@ -35,10 +37,11 @@ def main() -> int:
     build = "ansible-galaxy collection build --force --output-path"
     subprocess.check_call([*build.split(), built], cwd=tree)
     (tarball,) = built.glob("*.tar.gz")
+    settings = WITHOUT_LINT if "--without-lint" in sys.argv else {}
     done = subprocess.run(
         [sys.executable, "-m", "galaxy_importer.main", tarball],
         cwd=built,
-        env={**os.environ, **WITHOUT_LINT, "NO_COLOR": "1"},
+        env={**os.environ, **settings, "NO_COLOR": "1"},
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
         text=True,
@@ -49,7 +52,8 @@ def main() -> int:
         print(done.stdout)
         print(*["Galaxy would say:", *complaints], sep="\n  ", file=sys.stderr)
         return 1
-    print(f"{tarball.name}: imported as Galaxy does, without a warning")
+    how = "without ansible-lint" if settings else "as Galaxy does"
+    print(f"{tarball.name}: imported {how}, with no warning")
     return 0
 
 

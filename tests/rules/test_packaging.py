@@ -40,3 +40,15 @@ def test_references_are_found_and_files_of_the_clone_are_not_installed() -> None
     assert {"CHANGELOG.md", "docs/docsite/rst/limits.rst"} <= set(list_references(ROOT / "README.md"))
     assert "docs/docsite/rst/variables.rst" in list_references(ROOT / "docs/docsite/rst/playbooks.rst")
     assert not is_installed("tests/bench/README.rst")
+
+
+def test_galaxy_lints_no_example_that_imports_a_playbook_of_the_collection() -> None:
+    """Its ansible-lint would not find that playbook, and CI leaves that lint out."""
+    assert [name for name in (".ansible-lint", ".ansible", ".ci", ".gitignore") if is_installed(name)] == [
+        ".ansible-lint"
+    ]
+    excluded = yaml.safe_load((ROOT / ".ansible-lint").read_text(encoding="utf-8"))["exclude_paths"]
+    wrappers = [path for path in ROOT.glob("examples/**/*.yml") if "import_playbook: eventstore." in path.read_text()]
+    assert wrappers
+    for path in wrappers:
+        assert any(fnmatch(path.relative_to(ROOT).as_posix(), pattern) for pattern in excluded), path
