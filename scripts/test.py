@@ -87,7 +87,7 @@ CHECKS = {
     "sanity": f"nice -n 5 .cache/cores/{SANITY_CORE}/bin/python scripts/sanity.py",
     "docs": "python scripts/clean_tree.py antsibull-docs lint-collection-docs --plugin-docs .",
     "ansible-lint": "ansible-lint -q",
-    "galaxy": "python scripts/galaxy.py",
+    "galaxy": "python scripts/galaxy.py --without-lint",
     "oldest-core": f".cache/cores/{OLDEST_CORE}/bin/{PYTEST} {INTERNALS} {LIFE_CYCLE}",
     "middle-core": f".cache/cores/{MIDDLE_CORE}/bin/{PYTEST} {INTERNALS} {LIFE_CYCLE} tests/plays/test_mitogen.py",
     # Where machines cannot be made it says why and is skipped, or fails with LAB_HOSTS_REQUIRED, as tests with them do.
