@@ -52,6 +52,9 @@ class DiscreetModule(AnsibleModule):
             self.params = given
 
     def _return_formatted(self, kwargs: dict[str, t.Any]) -> None:
+        # ansible-core 2.22 would print the secrets for the controller to mask, where sudo can record them.
+        if tracker := getattr(self, "_new_secrets", None):
+            tracker.flush()
         kwargs.setdefault("invocation", {"module_args": secret.mask_task_arguments(self.params)})
         super()._return_formatted(secret.redact_secrets(kwargs, self.no_log_values))
 
