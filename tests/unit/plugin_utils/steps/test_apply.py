@@ -22,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.integr
     checked_numbers,
     last_verification,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.describe import describe_planned
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import summary
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import refusals
@@ -46,6 +47,7 @@ OLD, NEW = "24.10.14", "26.0.4"
 GOSSIP: t.Any = {"healthy": True, "has_quorum": True, "master": {"name": "es1/database"}, "members": [], "problems": []}
 PENDING = {"results": [{"item": "database", "restart_needed": ["StatsPeriodSec has changed"]}]}
 SET_DEFINITIONS = apply.definitions.apply
+LIST_PENDING_CHANGES = apply_checks.requirements.list_pending_changes
 
 
 class Cluster:
@@ -213,6 +215,22 @@ def test_a_part_of_the_cluster_is_refused(cluster: Cluster) -> None:
 def test_unfinished_work_is_refused(cluster: Cluster, state: t.Any, code: str) -> None:
     cluster.looks["es2"]["nodes"][0].update(state)
     assert f"- {code}: es2/database" in cluster.refuse()
+
+
+@pytest.mark.parametrize("check", [True, False])
+@pytest.mark.parametrize(
+    ("former", "playbook"), [({"Db": "/former"}, "move_data"), ({"ReplicationPort": 1999}, "stop")]
+)
+def test_a_change_that_no_part_makes_is_refused(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch, former: t.Any, playbook: str, check: bool
+) -> None:
+    monkeypatch.setattr(apply_checks.requirements, "list_pending_changes", LIST_PENDING_CHANGES)
+    for host, machine in cluster.on().plan["hosts"].items():
+        (node,) = machine["nodes"]
+        deployed = describe_planned("database", node["name"], {**node, "options": node["options"] | former}, OLD)
+        cluster.looks[host]["deployed"] = {"nodes": [deployed], "managers": []}
+        cluster.looks[host]["nodes"][0]["has_data"] = "Db" not in former  # in the planned directory
+    assert f"eventstore.cluster.{playbook}" in cluster.refuse(check=check)
 
 
 def test_empty_hosts_with_backups_are_refused(cluster: Cluster) -> None:
