@@ -53,11 +53,11 @@ def _retire_generated_logins(task: Task) -> list[str]:
     kept = kept_secrets.read(task)
     if task.is_dry_run:
         return [
-            "The generated login would end. Unless they are the login or in eventstore_users, admin, ops and ansible "
-            "would get a password that nobody keeps"
+            "The generated login would end. If admin, ops or ansible has a generated password, and is neither the "
+            "login nor in eventstore_users, it would get one that nobody keeps"
         ]
     retired = rotation.retire_logins(kept)
-    names = rotation.set_passwords(task, admin_login.find_lasting(task), retired, of_admins=True)
+    names = rotation.set_passwords(task, admin_login.find_lasting(task), retired, of_admins=True, only_generated=True)
     try:
         kept_secrets.change(task, retired)
     except HostError as error:

@@ -411,6 +411,36 @@ def test_users_ends_the_generated_passwords_once_the_inventory_has_a_login(
     assert not users.conclude(task, changes=[], default_passwords=[])["changed"]
 
 
+def test_only_a_rotation_ends_a_password_of_admin_that_was_never_generated(
+    site: Site, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The applications of a migrated cluster log in as admin, and the playbooks as ansible."""
+    monkeypatch.setattr(job_logins, "update_after_users", mock.Mock(return_value=[]))
+    site.keep(replace(KEPT, user="ansible"))
+    site.give(ansible="typed", admin="of-applications", ops="first-ops")
+    login: t.Any = {"eventstore_admin_user": "ansible", "eventstore_admin_password": "typed"}
+    task = make("5.0.11", eventstore_users=[], **login)
+    users.conclude(task, changes=[], default_passwords=[])
+    assert (site.kept.password, site.read("admin")) == ("", "of-applications")
+    assert site.read("ops") != "first-ops"
+
+    site.give(ansible="old", admin="of-applications", ops="first-ops")
+    after_start.finish_restore(task, mock.Mock())
+    assert (site.read("ansible"), site.read("admin")) == ("typed", "of-applications")
+    assert site.read("ops") != "first-ops"
+
+    site.give(ansible="typed", admin="old")  # the generated password was that of admin before the migration
+    after_start.finish_restore(task, mock.Mock())
+    assert site.read("admin") != "old"
+
+    site.give(ansible="typed", admin="of-applications")
+    run(site, task)
+    assert site.read("admin") != "of-applications"
+    site.give(ansible="typed", admin="of-applications")
+    after_start.finish_restore(task, mock.Mock())
+    assert site.read("admin") != "of-applications"
+
+
 def test_a_running_job_follows_the_rotation(site: Site, tmp_path: Path) -> None:
     leader = site.find_nodes(make().plan["endpoints"], None)[0]
     job, stranger = FollowingAdmin(None, "admin", "old"), FollowingAdmin(None, "admin", "wrong")
