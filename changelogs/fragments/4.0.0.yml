@@ -145,7 +145,7 @@ breaking_changes:
   - "``start`` no longer starts a cluster that has never run, because that would keep the default password and have no ACL. Run ``site`` instead."
   - >-
     Once the inventory has a password in place of the generated login, ``users`` gives the others of ``admin``, ``ops`` and ``ansible`` a password that nobody
-    keeps. If someone logs in as one of them, first list that user in ``eventstore_users``, with a password if it has a generated one.
+    keeps, if theirs was generated. If someone logs in with such a password, first list that user in ``eventstore_users`` with a new one.
   - "``renew_certificates`` fails if the certificates are due but the CA expires as soon. Replace the CA, with ``rotate_secrets`` if it is a generated one."
   - >-
     ``backup_verify``, ``clone`` and ``migrate`` run their temporary node in a private network, and never as root. Where no such network can be created, as
