@@ -15,6 +15,7 @@ import pytest
 from ansible.playbook.play_context import PlayContext
 from ansible.plugins.loader import connection_loader
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import register_secrets
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import Login
@@ -46,6 +47,7 @@ PRIVATE = {
     "ansible.vars.manager:VariableManager": "_vars_cache _nonpersistent_fact_cache",
 }
 FROM_2_19 = {"ansible.executor.module_common:": "_apply_action_arg_defaults"}
+FROM_2_22 = {MODULE: "_new_secrets"}
 BEFORE_2_19 = {
     "ansible.playbook.play:Play": "_action_groups",
     "ansible.parsing.yaml.objects:AnsibleVaultEncryptedUnicode": "__ENCRYPTED__",
@@ -78,7 +80,12 @@ def read_names(path: Path) -> tuple[set[str], set[str]]:
 
 @pytest.mark.parametrize(
     ("owner", "names"),
-    [*DOCUMENTED.items(), *PRIVATE.items(), *(FROM_2_19 if ansible_internals.HAS_TAGS else BEFORE_2_19).items()],
+    [
+        *DOCUMENTED.items(),
+        *PRIVATE.items(),
+        *(FROM_2_19 if ansible_internals.HAS_TAGS else BEFORE_2_19).items(),
+        *(FROM_2_22 if register_secrets else {}).items(),
+    ],
 )
 def test_ansible_has_each_name(owner: str, names: str) -> None:
     module, _colon, name = owner.partition(":")
@@ -104,7 +111,7 @@ def test_ansible_has_the_undocumented_names_without_an_underscore() -> None:
 
 def test_only_two_files_use_them_and_no_name_is_unlisted() -> None:
     files = {path.relative_to(PLUGINS).as_posix(): read_names(path) for path in PLUGINS.rglob("*.py")}
-    private = list_names(PRIVATE, FROM_2_19, BEFORE_2_19)
+    private = list_names(PRIVATE, FROM_2_19, FROM_2_22, BEFORE_2_19)
     ours = {name for _used, defined in files.values() for name in defined} - private
     found = {}
     for file, (used, defined) in files.items():
