@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import os
 import time
 import typing as t
 from types import SimpleNamespace
@@ -20,7 +21,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.s
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, GossipError
 from tests.doubles.admin import Nodes
 
-STATES = {"127.0.126.1": "Slave", "127.0.126.2": "Master", "127.0.126.3": "Slave"}
+# Another file uses the fixture too, so each of pytest's workers has its own addresses.
+WORKER = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
+FIRST, LEADER, THIRD = (f"127.0.126.{3 * WORKER + number}" for number in (1, 2, 3))
+STATES = {FIRST: "Slave", LEADER: "Master", THIRD: "Slave"}
 COUNT = "fromStream('orders').when({$init: () => ({n: 0})})"
 OF_ALL = COUNT.replace("fromStream('orders')", "fromAll()")
 
@@ -40,7 +44,7 @@ def bring(there: Nodes, *wanted: definitions.Definition, check: bool = False) ->
     there.asked.clear()
     living = nodes.find_living_nodes(there.endpoints, None)
     done = definitions.apply_definitions(living[0], Admin.of(living, None, "admin", "changeit"), wanted, check=check)
-    assert {each.ip for each in there.asked if each.user} <= {"127.0.126.2"}
+    assert {each.ip for each in there.asked if each.user} <= {LEADER}
     assert done["changed"] == bool(done["changes"])
     return t.cast("list[str]", done["changes"])
 

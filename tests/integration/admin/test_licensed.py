@@ -77,7 +77,7 @@ def test_with_oauth_the_password_is_not_called_wrong(start: Start) -> None:
 
 def test_a_licence_that_ends_is_a_problem_in_status_and_a_warning_before_a_change(start: Start) -> None:
     made = start(12)
-    plan: t.Any = {"hosts": {}, "cluster_size": 1, "version": "26.1.0"}
+    plan: t.Any = {"hosts": {}, "cluster_name": "orders", "cluster_size": 1, "version": "26.1.0"}
     found = health.check_health([NODE], None, Admin(made.tls, *ADMIN), plan, [], {}, licensed=[NODE])
     assert [problem.code for problem in found.problems if "licence" in problem.code] == ["licence-ends-soon"]
     action = Mock(variables={}, plan=plan, login=AdminLogin(*ADMIN))
