@@ -6,12 +6,14 @@ from __future__ import annotations
 import json
 import re
 import shlex
+import shutil
 import ssl
+import subprocess
 from pathlib import Path
 
 import yaml
 
-from tests.doubles.hosts.company import ADDRESSES, HOME, SUDO_PASSWORD, Company, machine, on, serve_storage
+from tests.doubles.hosts.company import ADDRESSES, HERE, HOME, SUDO_PASSWORD, Company, machine, on, serve_storage
 from tests.integration.hosts.ssh_alone import until
 from tests.support.logins import Login
 from tests.support.watcher import Writer
@@ -22,12 +24,20 @@ NODES = [f"{address}:2113" for address in HOSTS.values()]
 BUCKET = Path("/run/bucket")
 
 
+def install_rclone(host: str) -> None:
+    """Give a host the rclone of this computer, because it has no package sources."""
+    script = "cat >/usr/local/bin/rclone; chmod 755 /usr/local/bin/rclone"
+    with Path(str(shutil.which("rclone"))).open("rb") as program:
+        subprocess.run([HERE / "machine", "exec", host, "sh", "-ec", script], stdin=program, check=True)
+
+
 def deploy(company: Company) -> Login:
     """Return what the command that site prints shows for the application."""
     machine("create", *(f"{name}={address}" for name, address in MORE.items()))
     for name, address in HOSTS.items():
         if name in MORE:
             company.allow_login(name, address)
+        install_rclone(name)
     company.firewall("accept")
     company.write(".ssh/config", "User deploy\nStrictHostKeyChecking accept-new\n")
     package, checksum = company.package("26.0.4", "files")

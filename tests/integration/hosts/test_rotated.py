@@ -3,11 +3,13 @@
 
 from __future__ import annotations
 
+import shutil
+
 import pytest
 
 from tests.doubles.hosts.company import in_a_box
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.skipif(not shutil.which("rclone"), reason="needs rclone")]
 
 
 def test_five_nodes_are_rotated_beside_a_continuous_backup() -> None:
