@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import contextlib
+import getpass
 import ssl
 from pathlib import Path
 
@@ -23,11 +24,13 @@ def test_a_windows_node_beside_two_linux_hosts_is_rotated(tmp_path: Path) -> Non
         windows = site.machines["node1"]
         group = stack.enter_context(provide_group(tmp_path, "orders", [f"{NET}.14", f"{NET}.15"], "26.1.0"))
         linux = group["vars"]
-        del linux["eventstore_admin_password"], linux["eventstore_default_acl"]
+        del linux["eventstore_admin_password"], linux["eventstore_default_acl"], linux["eventstore_service_provider"]
+        linux["eventstore_user"] = getpass.getuser()  # no other account can enter the test's directory
         site.plan("26.1.0")
+        site.variables["eventstore_firewall_clients"] = ["any"]
         shared = ("eventstore_cluster_name", "eventstore_discovery")
         own = {name: value for name, value in OPEN.items() if name in linux} | {name: linux[name] for name in shared}
-        hosts = {name: {**linux, **host} for name, host in group["hosts"].items()}
+        hosts = {name: {**linux, **host, "eventstore_service_name": name} for name, host in group["hosts"].items()}
         hosts["node1"] = {**own, **windows.variables, **site.variables, "eventstore_int_ip": windows.ip}
         site.inventory = tmp_path / "hosts.yml"
         site.inventory.write_text(yaml.safe_dump({"eventstore": {"hosts": hosts}}))
