@@ -38,7 +38,7 @@ GROUP = {"replay_stream": "orders", "replay_group": "mail"}
 def run(plugin: t.Any, arguments: t.Mapping[str, object], *, check: bool = False, version: str = "26.1.0") -> t.Any:
     action = object.__new__(plugin.ActionModule)
     action._task = SimpleNamespace(args={"endpoints": ["127.0.0.1:9"], **arguments}, check_mode=check)
-    action._task.get_path = lambda: "/home/operator/users.yml:3"  # a user's own task
+    action._task.get_path = lambda: "/srv/project/users.yml:3"  # a user's own task
     action._templar, action.load_trust = SimpleNamespace(template=lambda value: value), lambda trust: trust
     action.variables = {"preflight_plan": {"version": version}, "eventstore_admin_password": "inventory"}
     return action.act()
