@@ -79,7 +79,7 @@ class Admin:
     ) -> list[Result]:
         """GET ``path`` of all at once; a result for each, in their order. ``as_user``: also where all may ask."""
         requests = [Request(target.address, path, target.server_name, as_user=as_user) for target in targets]
-        with Sweeper(self._access) as sweeper:
+        with Sweeper(self._access, shares=True) as sweeper:
             return sweeper.sweep(requests, timeout_s=timeout_s)
 
     def get_paths(self, target: Target, paths: t.Sequence[str], *, timeout_s: float = TIMEOUT_S) -> list[Result]:
@@ -89,7 +89,7 @@ class Admin:
         """
         results: dict[str, Result] = {}
         unread = list(dict.fromkeys(paths))
-        with Sweeper(self._access) as sweeper:
+        with Sweeper(self._access, shares=True) as sweeper:
             while unread:
                 requests = [Request(target.address, path, target.server_name, as_user=True) for path in unread]
                 results.update(zip(unread, sweeper.sweep(requests, timeout_s=timeout_s)))

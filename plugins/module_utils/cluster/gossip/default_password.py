@@ -26,7 +26,7 @@ def find_external_authentication(target: Target, tls: ssl.SSLContext | None, tim
     """Return LDAP or OAUTH if the node says that it uses one of them, and otherwise an empty string."""
     if tls is None:
         return ""
-    with Sweeper(Access(tls)) as sweeper:
+    with Sweeper(Access(tls), shares=True) as sweeper:
         (answer,) = sweeper.sweep([Request(target.address, "/info", target.server_name)], timeout_s=timeout_s)
     try:
         name = str(parse_json(answer.body)["authentication"]["type"]).lower()
@@ -42,7 +42,7 @@ def accepts_default_password(target: Target, tls: ssl.SSLContext | None, user: s
     It sends one request; nodes lock no one out (measured on 3.4.0 and 4.1.4).
     """
     request = Request(target.address, CURRENT, target.server_name, as_user=True)
-    with Sweeper(Access(tls, user, PASSWORD)) as sweeper:
+    with Sweeper(Access(tls, user, PASSWORD), shares=True) as sweeper:
         return sweeper.sweep([request], timeout_s=timeout_s)[0].status == 200
 
 

@@ -142,6 +142,8 @@ class Connection:
         deadline.stage, deadline.is_connected = "no connection", False
         self._socket = socket.create_connection(server, timeout_s, (local_ip, 0) if local_ip else None)
         if tls:
+            # Or else the request waits a round trip for the acknowledgement of the handshake's last message.
+            self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             deadline.stage, deadline.is_connected = "connected, but no whole TLS handshake", True
             self._socket.settimeout(deadline.left())
             self._socket = secured = tls.wrap_socket(self._socket, server_hostname=name.rstrip("."))

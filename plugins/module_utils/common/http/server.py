@@ -156,7 +156,7 @@ class HttpServer:
     async def start(self) -> None:
         """Listen; OSError if the port is taken or the address is not on this machine."""
         family = socket.AF_INET6 if ":" in self.endpoint.host else socket.AF_INET
-        listener = socket.socket(family, socket.SOCK_STREAM)
+        listener = socket.socket(family, socket.SOCK_STREAM, socket.IPPROTO_TCP)  # or asyncio sets no TCP_NODELAY
         try:
             listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             if family == socket.AF_INET6:

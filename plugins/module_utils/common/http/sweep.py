@@ -31,6 +31,10 @@ MAX_THREADS = 128
 # Many requests to one server share a few connections, and so a few TLS handshakes.
 THREADS_PER_SERVER = 8
 
+Idle = dict[tuple[Endpoint, str], list[Connection]]
+# Set while a task runs on the controller: the connections of the sweepers with ``shares``, by the CAs that they trust.
+shared: dict[str | None, Idle] | None = None
+
 
 class Request(t.NamedTuple):
     """A GET of ``path`` from ``endpoint``; over TLS the certificate must carry ``server_name``, or else the host.
@@ -87,27 +91,35 @@ class Result(t.NamedTuple):
         return self.error in (UNREACHABLE, UNRESOLVED) or (self.error == TIMEOUT and not self.was_connected)
 
 
+def close_all(idle: Idle) -> None:
+    while idle:
+        for connection in idle.popitem()[1]:
+            connection.close()
+
+
 class Sweeper:
     """Sends sweeps one after the other, over TLS on connections that stay open in between.
 
     ``with Sweeper(access) as sweeper: sweeper.sweep(requests, timeout_s=2.0)``. Without ``access`` it asks over plain
-    HTTP. A connection that stays open shows the certificate of its beginning.
+    HTTP. A connection that stays open shows the certificate of its beginning. So ``shares`` is only for queries that
+    do not examine the server's certificate; and it is not for a context with a certificate of its own.
     """
 
-    def __init__(self, access: Access | None = None) -> None:
+    def __init__(self, access: Access | None = None, *, shares: bool = False) -> None:
         self.tls = access.context if access else None
         self.user = access.headers if access else {}
         self._needs_user: set[Request] = set()
         self._addresses: dict[str, str | names.Unresolved] = {}
-        self._open: dict[tuple[Endpoint, str], list[Connection]] = {}
+        self._own: Idle = {}
+        self._open = self._own
+        if shares and shared is not None:
+            self._open = shared.setdefault(tls.get_trusted_cas(self.tls), {})
 
     def __enter__(self) -> Sweeper:
         return self
 
     def __exit__(self, *_exc: object) -> None:
-        while self._open:
-            for connection in self._open.popitem()[1]:
-                connection.close()
+        close_all(self._own)
 
     def sweep(self, requests: t.Sequence[Request], *, timeout_s: float) -> list[Result]:
         """Send all requests at once; a result for each, in their order, within ``timeout_s`` altogether."""

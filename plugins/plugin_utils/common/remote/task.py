@@ -11,7 +11,7 @@ import typing as t
 
 from ....module_utils.common.endpoint import Endpoint
 from ....module_utils.common.errors import ConfigError
-from ....module_utils.common.http import client
+from ....module_utils.common.http import client, sweep
 from ..inventory_variables import read_inventory
 from .logins import HostVars, Login
 from .relays import Relay
@@ -100,12 +100,21 @@ def route_requests(inventory: Inventory, choice: t.Callable[[], object]) -> t.It
         return Router(inventory, str(value).lower())
 
     client.detour = router
+    if outer is None:
+        sweep.shared = {}
     try:
         yield
     finally:
         client.detour = outer
         if outer is None:
-            with _LOCK:
-                for machine in filter(None, _RELAYS.values()):
-                    machine.close()
-                _RELAYS.clear()
+            _close_connections()
+
+
+def _close_connections() -> None:
+    shared, sweep.shared = sweep.shared or {}, None
+    for idle in shared.values():
+        sweep.close_all(idle)
+    with _LOCK:
+        for machine in filter(None, _RELAYS.values()):
+            machine.close()
+        _RELAYS.clear()

@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import socket
 import time
 
 import pytest
@@ -38,6 +39,25 @@ def test_it_stops_though_a_connection_has_lost_the_cancellation():
         return time.monotonic() - began
 
     assert asyncio.run(stop()) < 10
+
+
+def test_an_answer_does_not_wait_for_the_acknowledgement_of_earlier_data():
+    async def answer(_request):
+        (connection,) = server._connections.values()
+        seen.append(connection.socket.getsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY))
+        return Response()
+
+    async def ask():
+        await server.start()
+        reader, writer = await asyncio.open_connection(*server.endpoint)
+        writer.write(b"GET / HTTP/1.1\r\n\r\n")
+        await reader.readline()
+        writer.close()
+        await server.stop()
+
+    server, seen = HttpServer(AT._replace(port=21318), answer), []
+    asyncio.run(ask())
+    assert seen == [1]
 
 
 def test_the_head_of_a_request():
