@@ -5,18 +5,24 @@ from __future__ import annotations
 
 import shutil
 import typing as t
+import uuid
 
 import pytest
 
 from tests.doubles import s3_server
 from tests.doubles.backup_repository import needs_rclone
-from tests.plays.test_restore import added
-from tests.support.lab_site import HOSTS, Site, curl, lose_power, stored, wait_for
+from tests.support.default_site import MODERN, DefaultSite, log_in
+from tests.support.lab_site import HOSTS, lose_power, wait_for
 
 if t.TYPE_CHECKING:
     from pathlib import Path
 
-NEW = "of-staging"
+
+def add_event(site: DefaultSite) -> str:
+    event = str(uuid.uuid4())
+    wait_for(lambda: site.append(site.nodes[0], event) == 201)
+    wait_for(lambda: all(event in site.stored(node) for node in site.nodes))
+    return event
 
 
 @needs_rclone
@@ -32,12 +38,12 @@ def test_the_bucket_as_it_was_is_restored_and_cloned(tmp_path: Path) -> None:
             "eventstore_backup_passphrase": "a long one",
             "eventstore_backup_dir": None,
         }
-        site = Site(tmp_path, "127.0.204", **variables)
+        site = DefaultSite(tmp_path, "127.0.204", **MODERN, **variables)
         try:
             site.deploy()
-            old = added(site)
+            old = add_event(site)
             site.done("playbooks/backup.yml")
-            new, as_it_was = added(site), ("-e", f"repository_as_of={s3_server.pass_second()}")
+            new, as_it_was = add_event(site), ("-e", f"repository_as_of={s3_server.pass_second()}")
             s3_server.delete_everything(server, "backups")
 
             latest = ("-e", "backup_name=latest", "-e", "stop_cluster=cluster1")
@@ -45,22 +51,25 @@ def test_the_bucket_as_it_was_is_restored_and_cloned(tmp_path: Path) -> None:
             assert "expected a time" in site.refused("playbooks/restore.yml", *latest, "-e", "repository_as_of=1h")
             assert "The repository can be restored up to" in site.done("playbooks/backups.yml", *as_it_was)
             site.done("playbooks/restore.yml", *latest, *as_it_was)
-            assert [(old in stored(node), new in stored(node)) for node in site.nodes] == [(True, False)] * 3
+            assert [(old in site.stored(node), new in site.stored(node)) for node in site.nodes] == [(True, False)] * 3
             assert "<Key>" not in server.ask("GET", "/locked?list-type=2&prefix=backups")[1]
 
+            of_production = site.login
             lose_power(site, *HOSTS)
             for host in HOSTS:
                 shutil.rmtree(site.lab / host)
             site.change(eventstore_cluster_name="staging")
             site.deploy()
-            site.change(eventstore_clone_of="cluster1", eventstore_admin_password=NEW)
+            site.change(eventstore_clone_of="cluster1")
             clone = ("playbooks/clone.yml", "-e", "backup_name=latest", "-e", "stop_cluster=staging", *as_it_was)
             assert "from the repository" in site.done(*clone, "--check")
-            assert "user ops: disabled" in site.done(*clone, "-e", "clone_password=changeit")
+            of_staging = site.login
+            site.done(*clone, "-e", f"clone_password={of_production.password}")
             for node in site.nodes:
-                wait_for(lambda at=node: curl(f"http://{at}/users/$current", "-u", f"admin:{NEW}")[0] == 200)
-                assert curl(f"http://{node}/users/$current", "-u", "admin:changeit")[0] == 401
-                assert old in stored(node)
+                wait_for(lambda at=node: log_in(at, of_staging) == [200])
+                assert log_in(node, of_production, of_staging.with_default_password("ops")) == [401, 401]
+                assert '"disabled":true' in site.curl(node, "/users/ops")[1].replace(" ", "")
+                assert old in site.stored(node)
             assert [*site.lab.glob("*/data/.restore-*"), *tmp_path.rglob("backup.json")] == []
         finally:
             site.remove()

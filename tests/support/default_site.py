@@ -22,6 +22,23 @@ MODERN: dict[str, t.Any] = {
 _LEADERS, _FOLLOWERS = ("leader", "master"), ("follower", "slave")
 
 
+def ask(login: Login, address: str, path: str, *arguments: str) -> tuple[int, str]:
+    return lab_site.curl(f"{login.scheme}://{address}{path}", *login.curl_options, *arguments)
+
+
+def append(login: Login, address: str, event_id: str, *arguments: str) -> int:
+    return lab_site.append(address, event_id, *login.curl_options, *arguments, scheme=login.scheme)
+
+
+def stored(login: Login, address: str) -> str:
+    return lab_site.stored(address, *login.curl_options, scheme=login.scheme)
+
+
+def log_in(address: str, *logins: Login) -> list[int]:
+    """Return the status with which a node answers each login."""
+    return [ask(login, address, "/users/$current")[0] for login in logins]
+
+
 class DefaultSite(Site):
     """Its clients have the ``login`` for which a playbook last printed the commands."""
 
@@ -36,18 +53,18 @@ class DefaultSite(Site):
         return done
 
     def curl(self, address: str, path: str, *arguments: str) -> tuple[int, str]:
-        return lab_site.curl(f"{self.login.scheme}://{address}{path}", *self.login.curl_options, *arguments)
+        return ask(self.login, address, path, *arguments)
 
     def append(self, address: str, event_id: str, *arguments: str) -> int:
-        return lab_site.append(address, event_id, *self.login.curl_options, *arguments, scheme=self.login.scheme)
+        return append(self.login, address, event_id, *arguments)
 
     def stored(self, address: str) -> str:
-        return lab_site.stored(address, *self.login.curl_options, scheme=self.login.scheme)
+        return stored(self.login, address)
 
     def ask_info(self, address: str) -> dict[str, t.Any]:
         """Return what a node says about itself; nothing if it does not answer."""
         anonymous = self.login._replace(password="")  # a node without a leader may be unable to check a password
-        status, body = lab_site.curl(f"{anonymous.scheme}://{address}/info", *anonymous.curl_options)
+        status, body = ask(anonymous, address, "/info")
         return t.cast("dict[str, t.Any]", json.loads(body)) if status == 200 else {}
 
     def ask_state(self, address: str) -> str:

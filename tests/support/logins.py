@@ -44,6 +44,10 @@ class Login(t.NamedTuple):
         user = ("--user", f"{self.user}:{self.password}") if self.password else ()
         return (*user, "--cacert", str(self.ca_file)) if self.ca_file else user
 
+    def with_default_password(self, user: str = "admin") -> Login:
+        """Return the login that a server has when it is new, and that a deployment must have closed."""
+        return self._replace(user=user, password="changeit")  # noqa: S106 - the vendor publishes it
+
     def load_trust(self) -> ssl.SSLContext | None:
         return ssl.create_default_context(cafile=self.ca_file) if self.ca_file else None
 
