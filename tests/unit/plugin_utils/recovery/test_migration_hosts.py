@@ -15,6 +15,7 @@ from ansible.errors import AnsibleConnectionFailure
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import DistributionError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.cluster_secrets import Secrets
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, RunState
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import queries
@@ -31,12 +32,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.context
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import (
     host_calls,
+    kept_secrets,
     module_progress,
     runs,
     terminal,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import limits, logins, notes
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import new_secrets
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import migration_hosts
 from tests.doubles.calls import call_here
 from tests.doubles.logs import Writer
@@ -142,6 +145,22 @@ def test_the_users_are_set_with_the_old_password_and_the_administrator_last(
     assert (task.arguments["user"], task.arguments["password"]) == ("admin", "old password")
     assert task.arguments["users"] == [users[1], {**users[0], "password": "new password"}]
     assert (lines[0], len(lines)) == ("Changed user app.", 1 + len(unchanged))
+
+
+def test_the_operator_learns_that_the_generated_password_has_passed_to_another_user(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    variables = {"old1": {migration_hosts.PASSWORD: "old password"}, "new1": {}}
+    monkeypatch.setattr(logins, "Login", lambda host, _hostvars: mock.Mock(variable=variables[host].get))
+    monkeypatch.setattr(kept_secrets, "read", lambda _action: Secrets(user="admin", password="generated"))  # noqa: S106 - made up
+    stored: list[Secrets] = []
+    monkeypatch.setattr(kept_secrets, "change", lambda _action, secrets: stored.append(secrets))
+    monkeypatch.setattr(new_secrets, "describe", lambda action: [f"{action.plan['cluster_name']} {stored[-1].user}"])
+    task = Task("new1", {"changes": [], "default_passwords": []})
+    monkeypatch.setattr(task.hosts, "_log_in_to_new", mock.Mock())
+    notice, command = task.hosts.set_users()
+    assert (task.arguments["users"][0]["name"], command) == ("ansible", "new ansible")
+    assert "ansible" in notice
 
 
 @pytest.mark.parametrize(
