@@ -17,13 +17,9 @@
   strategy: ansible.builtin.linear
   any_errors_fatal: true
   tasks:
-    - name: Check that take_over_back is not empty
-      eventstore.cluster.es_step: {run: take_over.check_direction}
-      register: __take_over_direction
-      run_once: true
-
     - name: Read the options of the running servers
       eventstore.cluster.es_step: {run: take_over.find_servers}
+      register: __take_over_direction
 
     - name: Collect the state of each host
       ansible.builtin.import_role:
@@ -31,12 +27,6 @@
         tasks_from: look.yml
       vars:
         preflight_sets_up: "{{ __take_over_direction.sets_up }}"
-
-    - name: Query every node
-      eventstore.cluster.es_gossip_facts:
-        cluster: "{{ preflight_plan.cluster }}"
-        await_election: true
-      run_once: true
 
     - name: Check that the cluster can be taken over, and plan the order of the hosts
       eventstore.cluster.es_step: {run: take_over.decide}
@@ -77,9 +67,8 @@
     - name: Switch the nodes of this host to the other service
       ansible.builtin.import_role:
         name: eventstore.cluster.services
-        tasks_from: take_turn.yml
+        tasks_from: take_over.yml
       vars:
-        services_work: service.yml
         services_state: "{{ take_over_plan.state }}"
         services_replaces: "{{ take_over_plan.turns[inventory_hostname].replaces }}"
         services_only: "{{ services_replaces | list }}"
@@ -89,11 +78,8 @@
   gather_facts: false
   strategy: ansible.builtin.linear
   tasks:
-    - name: Protect the services from automatic updates
-      eventstore.cluster.es_step: {run: take_over.protect}
-
-    - name: Set up the exporter and the timers
-      eventstore.cluster.es_step: {run: take_over.set_up_jobs}
+    - name: Protect the services from automatic updates, and set up the exporter and the timers
+      eventstore.cluster.es_step: {run: take_over.finish_host}
 
     - name: Wait until the cluster is stable
       ansible.builtin.import_role:

@@ -6,7 +6,7 @@
   register: owner_checked
   failed_when: >-
     owner_checked.rc != 0 or '+ExecStart=' not in owner_checked.stdout
-    or owner_checked.stdout_lines | reject('match', '[-+]|@@') | list | length > 160
+    or owner_checked.stdout_lines | reject('match', '[-+]|@@') | list | length > 130
 
 - name: Break the new service of a follower
   ansible.builtin.shell: |

@@ -14,13 +14,9 @@
   run_once: true
   no_log: true # the plan holds every option, secret ones too
 
-- name: Forget the restarts of earlier playbooks
-  ansible.builtin.set_fact:
-    services_results: {}
-  run_once: true
-
 - name: Read the note of an unfinished upgrade
   eventstore.cluster.es_step: {run: upgrade.inspect}
+  register: services_results # so that the summary does not count the restarts of an earlier playbook
 
 - name: Check the way back
   eventstore.cluster.es_step: {run: upgrade.review}

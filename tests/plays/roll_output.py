@@ -8,7 +8,7 @@ import re
 MOST_LINES = 110
 # An upgrade also keeps a note on each host, and checks the backups and the way back. From 3.4.0, 15 lines report the
 # findings in the log and the rebuild of each index. Its summary is a task of its own, so that it comes last.
-MOST_UPGRADE_LINES = 163
+MOST_UPGRADE_LINES = 160
 # A restart that takes longer than 10 s, as on a busy computer, says again and again what it waits for.
 PROGRESS = re.compile(r"(node\d: |While node\d restarts: )?node\d/\w+ (is|has) ")
 

@@ -20,7 +20,7 @@ if t.TYPE_CHECKING:
     from .action import Result
     from .step import Task
 
-IN_TURN = "__services_is_turn"  # set by roles/services/tasks/take_turn.yml
+IN_TURN = "__services_is_turn"  # set by take_turn.yml and take_over.yml of the role services
 
 
 def run_step(task: Task, step: t.Callable[[], Result]) -> Result:

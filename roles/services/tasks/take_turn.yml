@@ -3,7 +3,7 @@
 # The turn of one host: decide, hooks, work, hooks. A failure ends the playbook, so that no other host is stopped.
 #
 # A playbook first assigns a Turn to each host (plugins/plugin_utils/service/schedule.py), and then imports take_turns.yml, which runs this file.
-# take_over and scale have their own order of hosts, and run this file themselves. So does the entry point turn.
+# scale has its own order of hosts, and runs this file itself. So does the entry point turn.
 # services_work is the task file that stops and starts the services: one of this role, or tasks/NAME.yml of the playbooks.
 # services_decides and services_fails can name steps of the playbook that add to turn.decide and turn.fail.
 # The quorum does not depend on this file: es_service checks each stop.

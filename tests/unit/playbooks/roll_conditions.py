@@ -26,7 +26,7 @@ FIRST, SECOND = ({"upgrade_first": {"hosts": [host]}} for host in "ab")
 UNFINISHED, FINISHED = hooks(is_unfinished=True), hooks(is_unfinished=False)
 
 TABLES: dict[tuple[str, ...], tuple[list[Variables], list[Variables]]] = {
-    ("tasks/upgrade_check", "set_fact", "services_results", "== {}"): ([{}], []),
+    ("tasks/upgrade_check", "upgrade.inspect", "register", "== 'services_results'"): ([{}], []),
     ("tasks/upgrade_stage", "Install the version"): ([{}], [decided(changing=["b"])]),
     ("tasks/upgrade_stage", "upgrade.write_note"): ([{}, decided(changing=["b"])], []),
     ("rolling_upgrade", "hooks.check", "may_pause"): ([decided(pauses=True)], [decided(pauses=False)]),

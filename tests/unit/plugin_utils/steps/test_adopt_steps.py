@@ -12,6 +12,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.step import Task
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service import schedule
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import adopt, take_over
 from tests.doubles.steps import make_task
@@ -25,7 +26,8 @@ def find(*hosts: t.Any, check: bool = False, **variables: object) -> t.Any:
     names = [f"es{number}" for number in range(1, len(hosts) + 1)]
     for name, found in zip(names, hosts):
         notes.keep(adopt.FOUND.of(name), t.cast("t.Any", {**NOTHING, **found}))
-    return make_task({"ansible_play_hosts": names, "ansible_play_hosts_all": names, **variables}, check=check)
+    known = {"ansible_play_hosts": names, "ansible_play_hosts_all": names, "preflight_plan": {"cluster": {}}}
+    return make_task({**known, **variables}, check=check)
 
 
 def test_no_inventory_is_overwritten(tmp_path: Path) -> None:
@@ -99,9 +101,17 @@ def test_a_blank_way_back_takes_nothing_over(blank: str | None) -> None:
     take_over.check_direction(make_task(known))
     take_over.check_direction(make_task({**known, "take_over_back": "orders"}))
     with pytest.raises(TaskFailure, match=r"take_over_back is empty.*take_over_back=orders"):
-        take_over.check_direction(make_task({**known, "take_over_back": blank}))
+        take_over.find_servers(make_task({**known, "take_over_back": blank}))
 
 
+@pytest.fixture
+def gossip(monkeypatch: pytest.MonkeyPatch) -> t.Any:
+    answer = {"ansible_facts": {"es_gossip": {"members": []}}}
+    monkeypatch.setattr(Task, "run_step", mock.Mock(return_value=answer))
+    return answer
+
+
+@pytest.mark.usefixtures("gossip")
 @pytest.mark.parametrize("wrong", [False, 0])
 def test_a_false_way_back_is_a_wrong_name(wrong: object) -> None:
     """The playbook goes back whenever the variable is defined, so the checks may not take it for the way forward."""
@@ -113,12 +123,12 @@ def test_a_false_way_back_is_a_wrong_name(wrong: object) -> None:
     assert decide.call_args.kwargs["back"] == str(wrong)
 
 
-def test_no_host_gets_a_turn_beside_a_problem() -> None:
+def test_no_host_gets_a_turn_beside_a_problem(gossip: t.Any) -> None:
     task = find(FOREIGN, hostvars={"es1": {"preflight_look": {"problems": []}}}, take_over_changes="orders")
     decision = {"problems": [], "order": ["es1"], "turns": {"es1": {}}, "lines": []}
     with mock.patch.object(take_over, "take_over", return_value=decision) as decide:
         expected = {"order": ["es1"], "turns": {"es1": {}}, "prepared": ["es1"], "state": "started"}
-        assert take_over.decide(task) == {**expected, "done": "taken over"}
+        assert take_over.decide(task) == {**expected, **gossip, "done": "taken over"}
         assert schedule.list_waiting(["es1", "es2"]) == ["es1"]
         assert decide.call_args.kwargs == {"changes": "orders", "stop": "", "back": ""}
         decision["problems"] = [Problem("has-manager", "it has one", "").facts()]
