@@ -23,7 +23,8 @@ from ...module_utils.deploy.upgrade.note import parse_note
 from ...module_utils.service.starting import holds
 from ..common import findings
 from ..common.action import TaskFailure
-from ..common.playbook_options import read_given
+from ..common.inventory_variables import Reader
+from ..common.playbook_options import Given, read_given
 from ..common.runs import is_other_run_here
 from ..deploy import scale_choice, unfinished_rotation, unplanned_variables
 from ..deploy.agenda import Part
@@ -48,16 +49,26 @@ class First(t.NamedTuple):
     restarted: t.Sequence[str] = ()
 
 
-def refuse(text: str, *remedies: Remedy) -> t.NoReturn:
-    raise TaskFailure.of([Problem(CODE, text, "", remedies=remedies).facts()], "Nothing was changed:")
+def refuse(text: str, *remedies: Remedy, where: str = "") -> t.NoReturn:
+    raise TaskFailure.of([Problem(CODE, text, "", where, remedies).facts()], "Nothing was changed:")
 
 
 def refuse_confirmations(task: Task) -> None:
     """Each imported playbook would obey its own options, also those that allow an outage or a loss."""
     given = read_given(task.variables, task._templar)
+    _refuse_options(given, "")
+    others = [host for host in task.plan["hosts"] if host != task.host]
+    for host in others:  # a task of a host reads the options in that host's variables
+        reader = Reader.of_host(host, task.variables["hostvars"])
+        _refuse_options(replace(given, resolve=reader.read_if_defined), host)
+
+
+def _refuse_options(given: Given, host: str) -> None:
+    """``host``: the one whose variables these are; empty for those of the task."""
     if given.is_set("preflight_last_version"):
         version = {"preflight_last_version": str(given.resolve("preflight_last_version"))}
-        refuse("playbook apply does not take preflight_last_version", Remedy("To use it", Playbook("site", version)))
+        remedy = Remedy("To use it", Playbook("site", version))
+        refuse("playbook apply does not take preflight_last_version", remedy, where=host)
     for name, option in OPTIONS.items():
         takers = [part.value for part in Part if name in PLAYBOOKS[part.value].options]
         if not takers or name in PLAYBOOKS[_APPLY].options:
@@ -66,9 +77,8 @@ def refuse_confirmations(task: Task) -> None:
         if value not in (option.default, []):
             typed = {name: join_list(list(map(str, value))) if isinstance(value, list) else str(value)}
             remedies = [Remedy(f"For {taker}", Playbook(taker, typed)) for taker in takers]
-            refuse(
-                f"playbook apply does not take {name}, but would pass it on to the playbooks that it runs", *remedies
-            )
+            text = f"playbook apply does not take {name}, but would pass it on to the playbooks that it runs"
+            refuse(text, *remedies, where=host)
 
 
 def refuse_unfinished_work(task: Task, looks: HostStates) -> None:

@@ -47,6 +47,7 @@ OLD, NEW = "24.10.14", "26.0.4"
 GOSSIP: t.Any = {"healthy": True, "has_quorum": True, "master": {"name": "es1/database"}, "members": [], "problems": []}
 PENDING = {"results": [{"item": "database", "restart_needed": ["StatsPeriodSec has changed"]}]}
 SET_DEFINITIONS = apply.definitions.apply
+CHECK_UPGRADE = refusals.check
 LIST_PENDING_CHANGES = apply_checks.requirements.list_pending_changes
 
 
@@ -57,6 +58,7 @@ class Cluster:
         self.looks: dict[str, t.Any] = {}
         self.version, self.failed, self.excluded = OLD, list[str](), list[str]()
         self.verdict = findings.Verdict(GOSSIP)
+        self.host_vars: dict[str, t.Any] = {}
         self.reasons, self.users, self.changes = list[str](), mock.Mock(return_value=([], [])), mock.Mock()
         self.changes.return_value = {"changes": []}
         self.backlog, self.with_filter, self.is_verified = False, dict[str, bool](), False
@@ -99,7 +101,7 @@ class Cluster:
         common = {"eventstore_version": self.version, "eventstore_discovery": "seeds"}
         made = plan({name: {**common, "eventstore_int_ip": f"10.0.0.{name[-1]}"} for name in self.looks})
         begun = [name for name in self.looks if name not in self.excluded]
-        known = {
+        known: dict[str, t.Any] = {
             "inventory_hostname": host,
             "preflight_plan": made,
             "preflight_look": self.looks[host],
@@ -107,6 +109,8 @@ class Cluster:
             "ansible_play_hosts_all": begun,
             "ansible_play_hosts": [name for name in begun if name not in self.failed],
         }
+        for name, own in self.host_vars.items():
+            known["hostvars"][name].update(own)
         task: t.Any = make_task({**known, **variables}, check=check)
         task.run_step = lambda _name, given, **_how: apply.compare(task, will_restart=given["will_restart"])
         return task
@@ -201,6 +205,12 @@ def test_a_confirmation_is_refused(cluster: Cluster, name: str, value: object, p
     assert f"eventstore.cluster.{playbook} -e {name}=" in cluster.refuse(**{name: value})
 
 
+@pytest.mark.parametrize(("name", "value"), [("stop_cluster", "cluster1"), ("preflight_last_version", OLD)])
+def test_a_confirmation_among_the_variables_of_another_host_is_refused(cluster: Cluster, name: str, value: str) -> None:
+    cluster.host_vars = {"es3": {name: value}}
+    assert f"es3: playbook apply does not take {name}" in cluster.refuse()
+
+
 def test_a_part_of_the_cluster_is_refused(cluster: Cluster) -> None:
     cluster.excluded = ["es3"]
     assert "--limit excludes es3" in cluster.refuse()
@@ -285,6 +295,20 @@ def test_definitions_may_not_change_the_default_acl(
         (compare if is_compared else SET_DEFINITIONS)(task)
 
 
+def test_with_ldap_the_default_acl_is_compared_also_without_other_definitions(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(apply.definitions, "has_entries", lambda _task: False)
+    monkeypatch.setattr(apply.admin_login, "uses_internal_users", lambda _plan: False)
+    acl = {"user_streams": {"write": ["shop"]}}
+    cluster.changes.side_effect = ConfigError("the default ACL differs")
+    assert "the default ACL differs" in cluster.refuse(eventstore_default_acl=acl)
+    assert cluster.changes.call_args.kwargs == {"keeps_acl": True}
+    assert list(cluster.decide()) == ["site"]
+    cluster.changes.side_effect = None
+    assert list(cluster.decide(eventstore_default_acl=acl)) == ["site"]
+
+
 @pytest.mark.parametrize("is_dry_run", [True, False])
 def test_the_comparison_in_a_real_run_leaves_new_passwords_to_site(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch, is_dry_run: bool
@@ -346,6 +370,24 @@ def test_an_upgrade_needs_its_confirmation_also_in_a_dry_run(cluster: Cluster) -
     assert f"`upgrade_accept: {NEW}` into the inventory" in cluster.refuse(check=True)
     assert list(cluster.decide(upgrade_accept=NEW)) == ["rolling_upgrade", "site"]
     assert not agenda.takes_over_inspection(Part.SITE)
+
+
+@pytest.mark.parametrize("check", [True, False])
+def test_an_upgrade_with_a_full_stop_is_refused_despite_its_confirmation(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch, check: bool
+) -> None:
+    monkeypatch.setattr(refusals, "check", CHECK_UPGRADE)
+    members = []
+    for host, look in cluster.looks.items():
+        look["deployed"]["nodes"][0]["version"] = "5.0.11"
+        running = {"es_version": "5.0.11.0", "answers": True, "state": "Master" if host == "es1" else "Slave"}
+        members.append({"name": f"{host}/database", "host": host, **running})
+    cluster.verdict = findings.Verdict({**GOSSIP, "members": members, "views": [], "quorum_size": 2, "cluster_size": 3})
+    cluster.version = "20.10.6"
+    refusal = cluster.refuse(check=check, upgrade_accept=cluster.version)
+    assert "this upgrade needs a full stop" in refusal
+    assert "eventstore.cluster.full_stop_upgrade" in refusal
+    assert "into the inventory" not in refusal
 
 
 @pytest.mark.parametrize(
