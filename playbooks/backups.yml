@@ -20,21 +20,6 @@
     - name: Read the backups and the logs of each host
       eventstore.cluster.es_step: {run: backups.read_host}
 
-    - name: Show the backups
-      eventstore.cluster.es_step: {run: backups.show_table}
-      run_once: true
-
-    - name: Check that the time ranges of each host were read
-      eventstore.cluster.es_step: {run: restorable.require_logs}
-
-    - name: Show the time ranges that can be restored
-      eventstore.cluster.es_step: {run: restorable.show_spans}
-      run_once: true
-
-    - name: Write the report, if one is wanted
-      eventstore.cluster.es_step: {run: backups.write_report}
-      run_once: true
-
-    - name: Check that the repository was read
-      eventstore.cluster.es_step: {run: restorable.require_repository}
+    - name: Show the backups, and the time ranges that can be restored
+      eventstore.cluster.es_step: {run: backups.conclude}
       run_once: true

@@ -18,12 +18,10 @@
       register: drift_first
       run_once: true
 
-    - name: Look at the hosts if a node differs or does not answer
+    - name: Read the deployed node addresses, if a node differs or does not answer
+      eventstore.cluster.es_step: {run: servers.inspect}
       when: not drift_first.is_as_planned
-      block:
-        - name: Read the deployed node addresses
-          eventstore.cluster.es_step: {run: servers.inspect}
 
-        - name: Check for configuration drift
-          eventstore.cluster.es_step: {run: drift.check_deployed}
-          run_once: true
+    - name: Check for configuration drift
+      eventstore.cluster.es_step: {run: drift.conclude}
+      run_once: true

@@ -49,10 +49,10 @@
     - services_hooks.is_unfinished | default(false)
     - inventory_hostname not in promotion.left_stopped
 
-- name: Wait for the cluster, and show it with the DNS names that still point to the old site
+- name: Wait for the cluster, and find the DNS names that still point to the old site
   eventstore.cluster.es_step: {run: promote.finish}
   run_once: true
 
-- name: Report the events that were not replicated
-  ansible.builtin.include_tasks: promote_count.yml
+- name: Count the events that only this host has
+  eventstore.cluster.es_step: {run: promote.count_own_events}
   when: promotion.has_old_data

@@ -143,8 +143,3 @@
 - name: Wait until the nodes are in sync, or say what a dry run would do
   eventstore.cluster.es_step: {run: scale.finish}
   run_once: true
-
-- name: Say how to replace the secrets that former hosts had
-  eventstore.cluster.es_step: {run: changing_hosts.advise_rotation}
-  when: scale_step.is_done
-  run_once: true

@@ -57,6 +57,14 @@ def read_host(task: Task) -> None:
         task.warn(warning)
 
 
+def conclude(task: Task) -> None:
+    """Print and report all that was found, and only then fail for what could not be read."""
+    show_table(task)
+    restorable.show_spans(task)
+    write_report(task)
+    restorable.require_complete(task)
+
+
 def show_table(task: Task) -> None:
     """Print the table of backups, the heartbeat, the commands that restore everything, and the problems."""
     away, stored = _list_away(task), notes.recall(restorable.STORED)
@@ -91,8 +99,7 @@ def write_report(task: Task) -> None:
         stored=notes.recall(restorable.STORED),
         spans=notes.recall(restorable.SPANS),
         unread=[host for host in task.plan["hosts"] if host not in found],
-        # A host that has failed since it listed its backups has left the play.
-        unread_logs=[host for host in found if host not in task.variables["ansible_play_hosts"]],
+        unread_logs=list(restorable.find_unread_logs(task)),
         facts=[*review.ages, *review.heartbeat],
         problems=review.problems,
     )

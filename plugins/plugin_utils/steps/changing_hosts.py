@@ -9,7 +9,6 @@ from ...module_utils.common.errors import Playbook, Remedy
 from ...module_utils.deploy import secrets_file
 from ..common import kept_secrets
 from ..common.playbook_options import read_given
-from ..common.terminal import show
 from ..deploy import copied_secrets
 
 if t.TYPE_CHECKING:
@@ -33,11 +32,12 @@ def remove_spare(task: Task) -> StepResult | None:
     return {"changed": task.call(secrets_file.remove_spare, spare, check=task.is_dry_run)} if spare else None
 
 
-def advise_rotation(task: Task) -> None:
-    """Say that the disks of hosts that have left or are lost can still give access. Runs once."""
+def advise_rotation(task: Task) -> list[str]:
+    """Say that the disks of hosts that have left or are lost can still give access."""
     leaving = [host for host, machine in task.plan["hosts"].items() if machine["leaving"]]
     gone = dict.fromkeys([*leaving, *read_given(task.variables, task._templar).read("lost")])
-    kept = kept_secrets.read(task)
-    if gone and (kept.password or kept.ca_key):
-        remedy = Remedy("If somebody else can get those, replace the secrets", Playbook("rotate_secrets"))
-        show(f"The generated secrets can be recovered from the former disks of {', '.join(gone)}. {remedy}")
+    kept = kept_secrets.read(task) if gone else None
+    if not (kept and (kept.password or kept.ca_key)):
+        return []
+    remedy = Remedy("If somebody else can get those, replace the secrets", Playbook("rotate_secrets"))
+    return [f"The generated secrets can be recovered from the former disks of {', '.join(gone)}. {remedy}"]

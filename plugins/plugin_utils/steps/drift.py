@@ -21,8 +21,10 @@ from ...module_utils.deploy.deployed.following import follow_addresses
 from ...module_utils.deploy.drift import find_drift
 from ...module_utils.deploy.plan.starts import compute_effective_options
 from ...module_utils.deploy.reports.result import Result, derive_due
+from ...module_utils.host.coordination import Note
 from ..common.action import TaskFailure
 from ..common.passwords import warn_of_undefined
+from ..common.remote import notes
 from ..common.terminal import show
 from ..deploy import access, own_variables
 from . import report
@@ -40,6 +42,9 @@ class Comparison(t.NamedTuple):
     problems: list[ProblemFacts]
 
 
+_AS_PLANNED = Note[Comparison]("nodes that are as planned")
+
+
 def check_planned(task: Task) -> StepResult:
     """Ask the nodes at their planned addresses. Only unless ``is_as_planned`` are the hosts worth a login."""
     if path := report.read_html_path(task):
@@ -47,8 +52,16 @@ def check_planned(task: Task) -> StepResult:
     found = compare(task)
     is_as_planned = not found.problems and len(found.compared) == len(nodes.list_database_nodes(task.plan["endpoints"]))
     if is_as_planned:
-        _show(task, found)
+        notes.keep(_AS_PLANNED, found)
     return {"is_as_planned": is_as_planned}
+
+
+def conclude(task: Task) -> None:
+    """Print what ``check_planned`` has found, or else do as ``check_deployed``."""
+    if found := notes.recall(_AS_PLANNED):
+        _show(task, found)
+    else:
+        check_deployed(task)
 
 
 def check_deployed(task: Task) -> None:

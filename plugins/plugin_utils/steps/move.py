@@ -20,7 +20,7 @@ from ..common.action import TaskFailure
 from ..common.remote import notes
 from ..common.runs import find_hold_owner
 from ..service import schedule, service_calls
-from . import report, service, turn
+from . import report, service, summary, turn
 
 if t.TYPE_CHECKING:
     from ..common.step import StepResult, Task
@@ -87,7 +87,7 @@ def revive(task: Task) -> StepResult:
 
 
 def await_start(task: Task) -> StepResult:
-    """Wait until the first turn can begin. A dry run ends here."""
+    """Wait until the first turn can begin. A dry run takes no turns, so it prepares its summary here."""
     done = "moved to the planned directories, where that is needed," if task.is_dry_run else "checked"
     try:
         return turn.await_start(task, done=done)
@@ -170,6 +170,13 @@ def show_former(task: Task) -> None:
     if former := _recall(task).former:
         heading = f"The former data of {task.host} are still there. Remove them when you no longer need them:"
         report.tell(task, lines=[heading, *former])
+
+
+def conclude(task: Task) -> StepResult | None:
+    """Wait until the cluster is stable, and print the summary. A dry run has prepared it before."""
+    if task.is_dry_run:
+        return summary.show(task)
+    return summary.finish(task, summary.Ending(done="checked, with its data in the planned directories,")).to_result()
 
 
 def _recall(task: Task) -> Planned:

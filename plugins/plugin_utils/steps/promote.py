@@ -150,7 +150,7 @@ def conclude(task: Task, sites: Sites, request: steps.Request, *, is_stopped: bo
         "prepares": bool(made.stops or made.new),
         "is_full_stop": made.is_full_stop,
         "runs_hooks": made.runs_hooks,
-        "has_old_data": bool(made.returning or made.returned),
+        "has_old_data": _has_old_data(made),
         "only_previews": _only_previews(task, made),
     }
 
@@ -172,11 +172,27 @@ def choose_fence(task: Task) -> StepResult:
 
 
 def end_preview(task: Task) -> None:
-    """End a dry run with its outcome, and refuse a real run for which the name of the cluster was not typed."""
-    made = notes.need(DECISION)
+    """Refuse a real run for which the name of the cluster was not typed."""
     if not task.is_dry_run:
-        _refuse([made.unconfirmed])
-        return
+        _refuse([notes.need(DECISION).unconfirmed])
+
+
+def show_result(task: Task) -> None:
+    """Print the outcome of a dry run, or what ``finish`` has left for the end."""
+    made = notes.need(DECISION)
+    if task.is_dry_run:
+        _end_dry_run(task, made)
+    elif _has_old_data(made):
+        report_own_events(task)
+    else:
+        summary.show(task)
+
+
+def _has_old_data(made: decision.Decision) -> bool:
+    return bool(made.returning or made.returned)
+
+
+def _end_dry_run(task: Task, made: decision.Decision) -> None:
     hosts = task.variables["ansible_play_hosts"] if made.steps or made.stops or made.new else []
     outcome = "the steps above would be run" if hosts else "no node would change its role"
     end_dry_run(task, [f"{task.plan['cluster_name']}: {outcome} (check mode)"], hosts)
@@ -328,13 +344,17 @@ def release(task: Task) -> StepResult:
 
 
 def finish(task: Task) -> StepResult:
-    """Wait for the cluster, and show it with the fence, how clients connect, and what is left to do."""
+    """Wait for the cluster, and summarise it with the fence, how clients connect, and what is left to do.
+
+    If the events of the old site are counted next, which can take long or fail, the summary is printed at once.
+    """
     made = notes.need(DECISION)
     lines = [*fence.describe(task), *messages.format_end(task.plan, made.history), *made.repairs]
     if not made.runs_hooks:
         lines += hooks.note_skipped(task, task.preflight_results)
     _leave_out_lost(task)
-    return summary.finish(task, summary.Ending("quorum", done="in its planned roles", lines=lines)).to_result()
+    ending = summary.Ending("quorum", done="in its planned roles", lines=lines, is_deferred=not _has_old_data(made))
+    return summary.finish(task, ending).to_result()
 
 
 def count_own_events(task: Task) -> None:

@@ -10,7 +10,7 @@ from ...module_utils.cluster.gossip import election
 from ...module_utils.cluster.gossip.types import get_gossip
 from ...module_utils.common.errors import ServiceError
 from ...module_utils.config.state_types import get_host_state
-from ...module_utils.host.coordination import Notes
+from ...module_utils.host.coordination import Note, Notes
 from ...module_utils.recovery.backup import store
 from ...module_utils.recovery.repair.run import Planned, RepairRequest, RepairRun, Verdict
 from ...module_utils.recovery.restore.staging.pieces import END_BYTES, Piece
@@ -25,6 +25,7 @@ from ..service import service_calls
 from . import report, service, summary
 
 if t.TYPE_CHECKING:
+    from ...module_utils.cluster.gossip.types import GossipFacts
     from ...module_utils.cluster.gossip.view import ClusterView
     from ...module_utils.host.calls import P, R
     from ...module_utils.recovery.repair.types import Transfer
@@ -33,6 +34,7 @@ if t.TYPE_CHECKING:
 # By host: all its nodes, in the order of their repair.
 _VERDICTS = Notes[dict[str, Verdict]]("repair verdicts", lasts_for_playbook=True)
 _PLANNED = Notes[Planned]("repair plan", lasts_for_playbook=True)
+_HAS_LATE_NODES = Note[bool]("late nodes")
 
 
 def examine(task: Task) -> StepResult:
@@ -108,16 +110,35 @@ def foretell(task: Task) -> None:
     report.end_dry_run(task, [line], affected)
 
 
-def finish(task: Task) -> StepResult:
-    """Wait for quorum if that can be expected, and show the cluster with what was repaired."""
+def await_cluster(task: Task) -> StepResult:
+    """Wait for the cluster, and prepare the summary. If a repaired node is late, show it at once: that one may fail."""
+    answer = summary.finish(task, replace(_describe_ending(task), is_deferred=True))
+    has_late_nodes = any(_list_late(answer.gossip, host) for host in task.variables["ansible_play_hosts"])
+    notes.keep(_HAS_LATE_NODES, has_late_nodes)
+    if has_late_nodes:
+        summary.show(task)
+    return answer.to_result()
+
+
+def conclude(task: Task) -> StepResult | None:
+    """Print the summary, for which the cluster is asked again if a node was late."""
+    if task.is_dry_run:
+        foretell(task)
+        return None
+    if notes.need(_HAS_LATE_NODES):
+        return summary.finish(task, _describe_ending(task)).to_result()
+    return summary.show(task)
+
+
+def _describe_ending(task: Task) -> summary.Ending:
+    """Ask for quorum if that can be expected, and say what was repaired."""
     lines = []
     for host in task.variables["ansible_play_hosts"]:
         has_job = bool(host_backups.list_hosts_with(task, "eventstore_verify_schedule", [host]))
         for node in _list_due(host):
             lines += _open(task, node, host).summarize(has_verify_job=has_job)
     expects_quorum = all(verdict.expects_quorum for verdict in notes.need(_VERDICTS.of(task.host)).values())
-    ending = summary.Ending("quorum" if expects_quorum else summary.NONE, done="checked for corruption", lines=lines)
-    return summary.finish(task, ending).to_result()
+    return summary.Ending("quorum" if expects_quorum else summary.NONE, done="checked for corruption", lines=lines)
 
 
 def await_late(task: Task) -> StepResult:
@@ -126,8 +147,7 @@ def await_late(task: Task) -> StepResult:
     The other nodes are enough for a quorum, and a node can fall silent after it has joined.
     """
     gossip = get_gossip(task.variables)
-    in_sync = {member["name"] for member in gossip["members"] if member["in_sync"]}
-    late = [verdict for verdict in _list_due(task.host).values() if verdict.label not in in_sync]
+    late = _list_late(gossip, task.host)
     if not late:
         return {"skipped": True}
     services = list(dict.fromkeys(verdict.service for verdict in late))
@@ -135,6 +155,11 @@ def await_late(task: Task) -> StepResult:
     if gossip["has_quorum"] and not (result.get("failed") or result.get("unreachable")):
         terminal.show(f"{', '.join(verdict.label for verdict in late)}: in the cluster now, or catching up with it")
     return result
+
+
+def _list_late(gossip: GossipFacts, host: str) -> list[Verdict]:
+    in_sync = {member["name"] for member in gossip["members"] if member["in_sync"]}
+    return [verdict for verdict in _list_due(host).values() if verdict.label not in in_sync]
 
 
 def _list_due(host: str) -> dict[str, Verdict]:

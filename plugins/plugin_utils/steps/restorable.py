@@ -81,18 +81,20 @@ def _show_without_hosts(task: Task, stored: Listing) -> None:
         show(line)
 
 
-def require_repository(_task: Task) -> None:
-    """Fail if the repository could not be read."""
+def require_complete(task: Task) -> None:
+    """Fail if the time ranges of a host, or the repository, could not be read."""
+    errors = [f"{host}: {failure}" for host, failure in find_unread_logs(task).items()]
     stored = notes.recall(STORED)
     if stored and stored["error"]:
-        raise TaskFailure("This list is incomplete, because the repository could not be read. The reason is above.")
+        errors.append("This list is incomplete, because the repository could not be read. The reason is above.")
+    if errors:
+        raise TaskFailure("\n".join(errors))
 
 
-def require_logs(task: Task) -> None:
-    """Fail on a host whose time ranges could not be read."""
-    found = notes.recall(LOGS.of(task.host))
-    if found and found.failure:
-        raise TaskFailure(found.failure)
+def find_unread_logs(task: Task) -> dict[str, str]:
+    """Map each host whose time ranges could not be read to the reason."""
+    found = {host: notes.recall(LOGS.of(host)) for host in task.variables["ansible_play_hosts"]}
+    return {host: logs.failure for host, logs in found.items() if logs and logs.failure}
 
 
 def show_spans(task: Task) -> None:

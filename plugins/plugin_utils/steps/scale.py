@@ -29,7 +29,7 @@ from ..common.terminal import show
 from ..deploy import open_projections, scale_choice
 from ..deploy.inventory_plan import make_plan
 from ..recovery import node_logs
-from . import bans, deploy, deploy_services, firewall, summary
+from . import bans, changing_hosts, deploy, deploy_services, firewall, summary
 from .report import end_dry_run
 
 if t.TYPE_CHECKING:
@@ -279,4 +279,5 @@ def finish(task: Task) -> StepResult | None:
         return None
     upgrade = Remedy("To finish the upgrade", Playbook("rolling_upgrade", {"upgrade_accept": plan["version"]}))
     lines = [*describe_new_connection(plan), *bans.describe(task), *([str(upgrade)] if step.outdated else [])]
+    lines += changing_hosts.advise_rotation(task)
     return _await(task, step.after, summary.Ending(done=done, lines=lines))

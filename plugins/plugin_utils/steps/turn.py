@@ -49,9 +49,10 @@ _NOT_NOW: Decision = {"is_now": False, "has_hooks": False}
 
 
 def await_start(task: Task, *, done: str) -> StepResult:
-    """Do as ``await_cluster``. A dry run takes no turns, so it prints its summary here."""
+    """Do as ``await_cluster``. A dry run takes no turns, so it prepares its summary here."""
     stopping = schedule.list_needing(task.variables["ansible_play_hosts"])
-    return await_cluster(task, summary.Ending(done=done, stopping=stopping, is_shown=task.is_dry_run))
+    ending = summary.Ending(done=done, stopping=stopping, is_shown=False, is_deferred=task.is_dry_run)
+    return await_cluster(task, ending)
 
 
 def await_cluster(task: Task, ending: summary.Ending) -> StepResult:

@@ -76,7 +76,8 @@ def test_the_step_names_the_hosts_that_were_not_read(tmp_path, play: Play):
     notes.keep(restorable.SPANS, [span(2, 0)])
     for host in ("es1", "es2"):
         notes.keep(backup_steps.NOTED.of(host), {"backups": [backup(1)], "last": {}, "jobs": {}})
-    play.hosts, play.module.return_value = ["es1"], {"failed": True}
+    notes.keep(restorable.LOGS.of("es2"), restorable.Restorable({"logs": [], "is_complete": False}, failure="bad disk"))
+    play.hosts, play.module.return_value = ["es1", "es2"], {"failed": True}
     backup_steps.show_table(play.make_task())
     backup_steps.write_report(play.make_task(eventstore_report=str(tmp_path / "backups.html")))
     said = Reader((tmp_path / "backups.html").read_text()).said

@@ -43,9 +43,7 @@ def test_the_data_disk_of_a_host_that_has_left_loses_the_secrets(tmp_path: Path,
 def test_a_rotation_is_advised_if_a_host_has_gone_with_generated_secrets(
     is_leaving: bool, lost: list[str], kept: Secrets, named: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    lines: list[str] = []
-    monkeypatch.setattr(changing_hosts, "show", lines.append)
     monkeypatch.setattr(changing_hosts, "read_given", lambda *_given: Mock(read={"lost": lost}.get))
     monkeypatch.setattr(kept_secrets, "read", lambda _task: kept)
-    changing_hosts.advise_rotation(make_task(Path("/data"), is_leaving=is_leaving))
+    lines = changing_hosts.advise_rotation(make_task(Path("/data"), is_leaving=is_leaving))
     assert [named in line and "rotate_secrets" in line for line in lines] == ([True] if named else [])

@@ -5,10 +5,12 @@ from __future__ import annotations
 
 import json
 import typing as t
+from pathlib import Path
 from types import SimpleNamespace
 from unittest import mock
 
 import pytest
+from ansible import constants
 from ansible.errors import AnsibleUndefinedVariable
 from ansible.utils.display import Display
 
@@ -29,6 +31,11 @@ def task() -> t.Any:
     return make_task(
         {"preflight_plan": plan({f"es{n}": {**given, "eventstore_int_ip": f"10.0.0.{n}"} for n in (1, 2, 3)})}
     )
+
+
+@pytest.fixture(autouse=True)
+def _own_notes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(constants, "DEFAULT_LOCAL_TMP", str(tmp_path))
 
 
 @pytest.fixture
@@ -63,6 +70,15 @@ def test_only_the_same_options_on_all_nodes_spare_the_login(task: t.Any, compare
         assert drift.check_planned(task) == {"is_as_planned": is_as_planned}
 
 
+def test_the_verdict_waits_for_the_last_task(task: t.Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(drift, "show", show := mock.Mock())
+    with mock.patch.object(drift, "compare", side_effect=[drift.Comparison(NODES, [])]):
+        drift.check_planned(task)
+        show.assert_not_called()
+        drift.conclude(task)
+    show.assert_called_once_with(f"As planned: {', '.join(NODES)}")
+
+
 def test_a_difference_fails_after_the_missing_variables_that_explain_it(task: t.Any) -> None:
     found = [Problem(code, "on the host", "", "es1").facts() for code in ("disk-full", "missing-variables")]
     task.read_looks = lambda: {"es1": {"problems": found}}
@@ -70,7 +86,7 @@ def test_a_difference_fails_after_the_missing_variables_that_explain_it(task: t.
         mock.patch.object(drift, "compare", return_value=drift.Comparison(NODES, [DIFFERS])),
         pytest.raises(TaskFailure) as refusal,
     ):
-        drift.check_deployed(task)
+        drift.conclude(task)
     assert refusal.value.result["codes"] == ["missing-variables", "drift"]
 
 

@@ -408,6 +408,7 @@ def test_a_planned_move_stops_no_nodes_together_and_begins_no_history(promotion:
     assert (promotion.shown[0].split()[0], promotion.shown[-1]) == ("host", "7. make es6 a voter")
     assert promotion.asked == [[*FIRST, *SECOND]]
     promotion.do(promote.end_preview, check=True)
+    promotion.do(promote.show_result, check=True)
     assert promotion.shown[-1] == "orders: the steps above would be run (check mode)"
 
 
@@ -595,7 +596,7 @@ def test_the_events_of_the_old_site_are_reported(promotion: Promotion, is_confir
     for variables in ({}, ON_ES1):
         promotion.do(promote.count_own_events, variables=variables)
     promotion.called.assert_called_once_with(logs.compare, mock.ANY, mock.ANY, is_aside=is_confirmed)
-    promotion.do(promote.report_own_events)
+    promotion.do(promote.show_result)
     assert promotion.shown[-1] == "The old site has no event that the cluster lacks"
 
 

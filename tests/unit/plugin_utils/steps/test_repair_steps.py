@@ -243,11 +243,11 @@ def test_a_manager_is_not_started_with_another_corrupt_node(
 def test_a_dry_run_only_tries_the_stop_and_names_the_hosts(play: Play, repairs: t.Any) -> None:
     for host in play.hosts:
         examine(play, repairs, host, a={})
-    steps.foretell(play.make_task())
+    steps.conclude(play.make_task(check=True))
     examine(play, repairs, "es2", a={"is_due": True})
     planned = steps.plan(play.make_task("es2", check=True), node="a")
     assert (planned["stops"], planned["exchanges"], planned["starts"]) == (True, False, False)
-    steps.foretell(play.make_task())
+    steps.conclude(play.make_task(check=True))
     assert play.read_lines() == [
         "orders: nothing to repair on es1, es2, es3 (check mode)",
         "orders: would be repaired on es2 (check mode)",
@@ -270,6 +270,24 @@ def test_only_a_repaired_node_that_is_not_in_sync_is_awaited(play: Play, repairs
     steps.await_late(play.make_task(**make_gossip("es2")))
     assert (bring.call_args.args[1].state, bring.call_args.args[1].only) == ("started", ["late"])
     assert play.read_lines() == ["es1/late: in the cluster now, or catching up with it"]
+
+
+@pytest.mark.parametrize(("node", "calls"), [("db", ["finish", "show"]), ("late", ["finish", "show", "finish"])])
+def test_the_last_summary_is_made_after_a_late_node_has_joined(
+    play: Play, repairs: t.Any, monkeypatch: pytest.MonkeyPatch, node: str, calls: list[str]
+) -> None:
+    summaries = mock.Mock()
+    summaries.finish.return_value = steps.summary.Answer(make_gossip("es2")["ansible_facts"]["es_gossip"])
+    monkeypatch.setattr(steps.summary, "finish", summaries.finish)
+    monkeypatch.setattr(steps.summary, "show", summaries.show)
+    repairs.return_value.summarize.return_value = ["repaired"]
+    for host in play.hosts:
+        examine(play, repairs, host, **{node: DOWN})
+    steps.await_cluster(play.make_task())
+    assert summaries.show.called is (node == "late")
+    steps.conclude(play.make_task())
+    assert [call[0] for call in summaries.mock_calls] == calls
+    assert summaries.finish.call_args.args[1].is_deferred is (node != "late")
 
 
 @pytest.mark.parametrize(

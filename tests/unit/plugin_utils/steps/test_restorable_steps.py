@@ -87,10 +87,10 @@ def test_the_controller_lists_the_repository_if_no_host_can(
 
 
 def test_a_list_without_the_repository_fails() -> None:
-    restorable.require_repository(make_task())
+    restorable.require_complete(make_task())
     notes.keep(restorable.STORED, {**STORED, "error": Problem("backup-storage", "no access", "").facts()})
     with pytest.raises(TaskFailure, match="list is incomplete"):
-        restorable.require_repository(make_task())
+        restorable.require_complete(make_task())
 
 
 def test_the_spans_of_the_repository_join_those_of_the_hosts_if_one_can_cut_logs() -> None:
@@ -106,5 +106,5 @@ def test_the_spans_of_the_repository_join_those_of_the_hosts_if_one_can_cut_logs
 def test_a_failed_disk_fails_its_host_only_after_the_list(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(logs, "find_spans", mock.Mock(side_effect=OSError("Input/output error")))
     backup_steps.read_host(make_task())
-    with pytest.raises(TaskFailure, match="Input/output error"):
-        restorable.require_logs(make_task())
+    with pytest.raises(TaskFailure, match="es1: Input/output error"):
+        restorable.require_complete(make_task())

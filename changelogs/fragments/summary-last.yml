@@ -1,0 +1,8 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+minor_changes:
+  - >-
+    ``backups``, ``drift``, ``repair``, ``scale``, ``replace``, ``promote`` and the dry run of ``move_data`` print their result in their last task.
+    The output of ``take_over`` is shorter.
+bugfixes:
+  - If several hosts had the same problem, the command that fixes it could name a host that did not have the problem.
