@@ -78,8 +78,13 @@ def is_read_later(task: t.Any) -> bool:
 
 
 def print_once(result: t.Mapping[str, t.Any], host: str) -> dict[str, t.Any]:
-    """Print the message of a failure unless another host already has, and return a result that only points to it."""
-    text = str(result["msg"]).replace("on this host `", f"on {host} `")
+    """Print the message of a failure unless another host already has, and return a result that only points to it.
+
+    ``host``: the one that the failure is about, for the commands that name none; empty if it is not known.
+    """
+    text = str(result["msg"])
+    if host:
+        text = text.replace("on this host `", f"on {host} `")
     with notes.lock_note("printed"):
         printed: dict[str, str] = notes.read("printed") or {}
         short = next((known for known, full in printed.items() if full == text), "")
