@@ -185,6 +185,7 @@ def show_result(task: Task) -> None:
     elif _has_old_data(made):
         report_own_events(task)
     else:
+        _leave_out_lost(task)
         summary.show(task)
 
 

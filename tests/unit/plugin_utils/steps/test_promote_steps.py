@@ -430,6 +430,13 @@ def test_a_failover_needs_a_confirmation_and_continues_the_best_log(promotion: P
     assert (intent.hold, intent.redefine, intent.override) == ("promote", ["all"], "")
 
 
+def test_the_summary_of_a_failover_shows_neither_roles_nor_logs_of_the_lost_hosts(promotion: Promotion) -> None:
+    promotion.deploy(ORPHANS).run(variables=CONFIRMED)
+    with mock.patch.object(summary, "show") as show:
+        promotion.do(promote.show_result)
+    assert list(show.call_args.args[0].plan["hosts"]) == list(SECOND)
+
+
 def test_after_the_stop_the_logs_decide_again_without_the_lost_hosts_and_the_earlier_checks(
     promotion: Promotion,
 ) -> None:
