@@ -18,12 +18,15 @@ import uuid
 from pathlib import Path
 
 import psutil
+import pytest
 import yaml
 
 from tests.plays.migration import provide_group
 from tests.plays.rehearsal import Rehearsals, State
-from tests.support.ansible_runs import ROOT, run_playbook
-from tests.support.lab_site import curl, wait_for
+from tests.support.ansible_runs import ROOT, expect_no_complaint, finish, start_ansible
+from tests.support.default_site import ask
+from tests.support.lab_site import OPEN, wait_for
+from tests.support.logins import Login, fetch_login
 
 # No output may have these, or the generated secrets.
 TOKEN, SHOP_PASSWORD = "token-7c1e55", "password-5b9d02"
@@ -41,13 +44,50 @@ class Project:
         self.groups: dict[str, t.Any] = {}
         self.work.mkdir()
 
-    def run(self, playbook: Path, *arguments: str) -> str:
+    def add(self, name: str, ips: t.Sequence[str], version: str, **variables: object) -> dict[str, t.Any]:
+        """Add the group of a cluster that has no password, CA or ACL."""
+        group = self.stack.enter_context(provide_group(self.folder, name, ips, version, **variables))
+        self.groups[name] = group
+        for replaced in OPEN.keys() - variables.keys():
+            del group["vars"][replaced]
+        return group
+
+    def start(self, playbook: Path, *arguments: str, **how: t.Any) -> subprocess.Popen[str]:
+        """The keywords are those of ``start_ansible``."""
         inventory = self.folder / "hosts.yml"
         inventory.write_text(yaml.safe_dump(self.groups))
-        done = run_playbook(playbook, "-i", inventory, *arguments, cwd=self.work, home=self.work / ".ansible")
+        given = (playbook, "-i", inventory, *arguments)
+        return start_ansible("ansible-playbook", *given, cwd=self.work, home=self.work / ".ansible", **how)
+
+    def run(self, playbook: Path, *arguments: str, fails: bool = False) -> str:
+        done = expect_no_complaint(finish(self.start(playbook, *arguments)))
         output = done.stdout + done.stderr
-        assert done.returncode == 0, output
+        assert bool(done.returncode) == fails, output
+        files = self.folder.glob("*/*/config/cluster.secrets")
+        generated = re.findall("[0-9a-f]{32}", "".join(path.read_text() for path in files))
+        shown = [secret for secret in (TOKEN, SHOP_PASSWORD, "PRIVATE KEY-----", *generated) if secret in output]
+        assert not shown, f"{playbook} has printed {shown}:\n{output}"
         return output
+
+    def play(self, playbook: str, group: str = "eventstore", *, fails: bool = False, **options: object) -> str:
+        given = json.dumps({"eventstore_inventory_group": group, **options})
+        return self.run(ROOT / f"playbooks/{playbook}.yml", "-v", "-e", given, fails=fails)
+
+    def fetch_login(self, output: str, known: Login | None = None) -> Login:
+        """Run the commands that a playbook has printed, which leave ca.crt in ``work``."""
+        login = fetch_login(output, self.work, known, home=self.work / ".ansible")
+        assert login.password, output
+        return login
+
+    def list_processes(self, group: str, host: str) -> list[psutil.Process]:
+        home = f"{self.folder / group / host}/"
+        return [each for each in psutil.process_iter(["cmdline"]) if home in " ".join(each.info["cmdline"] or ())]
+
+
+@pytest.fixture
+def project(tmp_path: Path) -> t.Iterator[Project]:
+    with contextlib.ExitStack() as stack:
+        yield Project(tmp_path, stack)
 
 
 class Cluster(Rehearsals):
@@ -58,11 +98,8 @@ class Cluster(Rehearsals):
 
     def __init__(self, project: Project, name: str, net: str, version: str, **variables: object) -> None:
         self.project, self.name, self.net = project, name, net
-        group = project.stack.enter_context(provide_group(project.folder, name, [f"{net}.11"], version))
-        project.groups[name] = group
+        group = project.add(name, [f"{net}.11"], version)
         self.hosts, self.variables = group["hosts"], group["vars"]
-        for replaced in ("eventstore_admin_password", "eventstore_default_acl"):
-            self.variables.pop(replaced, None)
         self.variables.update(
             eventstore_backup_dir=f"{project.folder / name}/{{{{ inventory_hostname }}}}/backups",
             eventstore_environment={"APP_TOKEN": TOKEN, "LAB_CHUNK_BYTES": "16384"},
@@ -94,11 +131,7 @@ class Cluster(Rehearsals):
         path = Path(playbook) if os.path.isabs(playbook) else ROOT / f"playbooks/{playbook}.yml"
         if self.own_variables:
             path = self._write_playbook({"import_playbook": str(path), "vars": self.own_variables})
-        output = self.project.run(path, "-v", "-e", f"eventstore_inventory_group={self.name}", *arguments)
-        generated = re.findall("[0-9a-f]{32}", "".join(path.read_text() for path in self._list("cluster.secrets")))
-        shown = [secret for secret in (TOKEN, SHOP_PASSWORD, "PRIVATE KEY-----", *generated) if secret in output]
-        assert not shown, f"{playbook} has printed {shown}:\n{output}"
-        return output
+        return self.project.run(path, "-v", "-e", f"eventstore_inventory_group={self.name}", *arguments)
 
     def apply_roles(self, *roles: str) -> None:
         """Run a play that has only these roles, and must change something. Playbook site has their dry run."""
@@ -119,8 +152,7 @@ class Cluster(Rehearsals):
         return sorted(self.project.folder.glob(f"{self.name}/*/config/{pattern}"))
 
     def list_processes(self, host: str) -> list[psutil.Process]:
-        home = f"{self.locate(host)}/"
-        return [each for each in psutil.process_iter(["cmdline"]) if home in " ".join(each.info["cmdline"] or ())]
+        return self.project.list_processes(self.name, host)
 
     def find_node(self, host: str) -> psutil.Process:
         """Return the node, and not the manager or the watchdog that has started it."""
@@ -152,16 +184,15 @@ class Cluster(Rehearsals):
 
     @property
     def login(self) -> str:
-        """What the printed command shows, as USER:PASSWORD."""
+        """The line USER:PASSWORD that the hosts keep now, which is what the printed command shows."""
         return self._list("cluster.secrets")[0].read_text().partition("\n")[0]
 
     def ask(self, host: str, path: str, *options: str, login: str | None = None) -> tuple[int, str]:
         """Send a request to the node of a host: with the generated login, another one, or with "" for none."""
         authority = self.locate(host) / "config/certs/ca/ca.crt"
-        scheme, trust = ("https", ["--cacert", str(authority)]) if authority.exists() else ("http", [])
-        login = self.login if login is None else login
-        url = f"{scheme}://{self.hosts[host]['eventstore_int_ip']}:2113{path}"
-        return curl(url, *trust, *(["--user", login] if login else []), *options)
+        user, _colon, password = (self.login if login is None else login).partition(":")
+        client = Login(user, password, authority if authority.exists() else None)
+        return ask(client, f"{self.hosts[host]['eventstore_int_ip']}:2113", path, *options)
 
     def read_info(self, host: str) -> dict[str, t.Any]:
         status, body = self.ask(host, "/info")

@@ -6,29 +6,25 @@ test_every_host_is_lost.py has the plain rebuild, and unit/plugin_utils/steps/te
 
 from __future__ import annotations
 
-import contextlib
 import shutil
 import typing as t
 import uuid
 
 import pytest
 
+from tests.plays import default_cluster
+from tests.plays.default_cluster import Project
 from tests.plays.test_empty_nodes import out_of_reach
-from tests.plays.test_generated_secrets import Project
+from tests.support.default_site import log_in
 from tests.support.lab_site import HOSTS, OPEN, Site, append, lose_power, stored
 
 if t.TYPE_CHECKING:
     from pathlib import Path
 
 pytestmark = pytest.mark.slow
+project = default_cluster.project
 DOWN = "The nodes stay DOWN"
 LISTED = {"eventstore_backup_list": "echo 20261227T160428Z-node1-database"}
-
-
-@pytest.fixture
-def project(tmp_path: Path) -> t.Iterator[Project]:
-    with contextlib.ExitStack() as stack:
-        yield Project(tmp_path, stack)
 
 
 def test_two_new_hosts_get_the_copy_on_the_controller_and_the_third_joins(tmp_path: Path) -> None:
@@ -57,8 +53,8 @@ def test_new_cluster_starts_a_held_node_with_its_passwords(project: Project) -> 
     project.add("eventstore", ["127.0.223.81"], "26.0.4", **LISTED)
     assert DOWN in project.play("site")
     assert "the cluster has backups" in project.play("status", fails=True)
-    login = project.read_login(project.play("site", new_cluster="eventstore"))
-    assert project.log_in("127.0.223.81", login, "admin:changeit") == [200, 401]
+    login = project.fetch_login(project.play("site", new_cluster="eventstore"))
+    assert log_in("127.0.223.81:2113", login, login.with_default_password()) == [200, 401]
 
 
 def test_an_open_cluster_with_projections_migrates_to_held_nodes_of_21_10(project: Project) -> None:
