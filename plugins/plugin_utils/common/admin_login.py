@@ -43,8 +43,13 @@ class AdminLogin:
 
 def uses_internal_users(plan: Plan) -> bool:
     """Tell whether the nodes leave their users to no directory or identity provider."""
+    return list_authentication_types(plan) <= {"internal"}
+
+
+def list_authentication_types(plan: Plan) -> set[str]:
+    """Return the values of AuthenticationType on the nodes, in lower case."""
     options = (node.get("options", {}) for machine in plan["hosts"].values() for node in machine["nodes"])
-    return all(str(each.get("AuthenticationType", "internal")).lower() == "internal" for each in options)
+    return {str(each.get("AuthenticationType", "internal")).lower() for each in options}
 
 
 def has_own_users(plan: Plan) -> bool:

@@ -226,7 +226,8 @@ def compare(task: Task, *, will_restart: bool) -> _Compared:
         users, problems = access.update(task, task.login)
         if problems:
             raise TaskFailure.of([problem.facts() for problem in problems], _UNCHANGED)
-    if definitions.has_entries(task) or access.has_acl_for_directory(task):
+    has_acl = access.has_acl_for_directory(task)
+    if definitions.has_entries(task) or has_acl:
         defined = "is compared when the database answers"
         if can_ask:
             defined = _try_definitions(task, will_restart=will_restart, will_upgrade=first.part is Part.UPGRADE)

@@ -309,6 +309,15 @@ def test_with_ldap_the_default_acl_is_compared_also_without_other_definitions(
     assert list(cluster.decide(eventstore_default_acl=acl)) == ["site"]
 
 
+def test_with_oauth_a_default_acl_is_refused_because_no_playbook_can_set_it(cluster: Cluster) -> None:
+    planned = cluster.on().plan
+    for machine in planned["hosts"].values():
+        machine["nodes"][0]["options"]["AuthenticationType"] = "OAuth"
+    refusal = cluster.refuse(preflight_plan=planned, eventstore_default_acl={"user_streams": {"write": ["shop"]}})
+    assert "eventstore_default_acl: with OAuth" in refusal
+    assert "site" in cluster.decide(preflight_plan=planned)
+
+
 @pytest.mark.parametrize("is_dry_run", [True, False])
 def test_the_comparison_in_a_real_run_leaves_new_passwords_to_site(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch, is_dry_run: bool
