@@ -14,18 +14,18 @@ import yaml
 
 from tests.doubles.old_index import make_index, read_files, write_files
 from tests.plays.roll_output import MOST_UPGRADE_LINES, check_length
-from tests.support.lab_site import HOSTS, Site, append, curl, wait_for
-from tests.support.watcher import Watcher, Writer
+from tests.support.default_site import DefaultSite, log_in
+from tests.support.lab_site import HOSTS, wait_for
 
 # As an operator of 5.0 has it, with what 20.6 renamed, turned round and removed.
 OPTIONS = {"AdminOnExt": False, "StructuredLog": True, "EnableAtomPubOverHTTP": True, "MaxMemTableSize": 500000}
 
 
 @pytest.fixture
-def site(request: pytest.FixtureRequest, tmp_path: Path) -> t.Iterator[Site]:
+def site(request: pytest.FixtureRequest, tmp_path: Path) -> t.Iterator[DefaultSite]:
     """A cluster with managers, whose first node has an index table of 3.8 or older."""
     net, old, new = request.param
-    made = Site(tmp_path, net, eventstore_version=old)
+    made = DefaultSite(tmp_path, net, eventstore_version=old)
     try:
         made.build(new)
         made.deploy()
@@ -35,14 +35,14 @@ def site(request: pytest.FixtureRequest, tmp_path: Path) -> t.Iterator[Site]:
         made.remove()
 
 
-def check_that_the_old_index_is_gone(site: Site, output: str) -> None:
+def check_that_the_old_index_is_gone(site: DefaultSite, output: str) -> None:
     index = site.lab / "node1/data/index"
     assert "node1/database rebuilds its index" in output
     assert (read_files(index), (index / "replaced-by-upgrade").exists()) == ({}, False)
 
 
 def make_authority(folder: Path) -> Path:
-    """Make a CA for ``eventstore_certificates``, and return its certificate."""
+    """Make a CA for ``eventstore_certificates``, and return its certificate. An upgrade generates none."""
     (folder / "ca").mkdir(parents=True)
     files = ("-keyout", folder / "ca/ca.key", "-out", folder / "ca/ca.crt")
     request = ("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=lab", *files)
@@ -51,9 +51,9 @@ def make_authority(folder: Path) -> Path:
 
 
 @pytest.mark.parametrize("site", [("127.0.133", "3.4.0", "3.9.4")], indirect=True, ids=["3.4.0"])
-def test_a_rolling_upgrade_with_managers_takes_the_leader_last_and_loses_no_write(site: Site) -> None:
+def test_a_rolling_upgrade_with_managers_takes_the_leader_last_and_loses_no_write(site: DefaultSite) -> None:
     leader = site.master()
-    with Watcher(site.nodes) as watcher, Writer(site.nodes) as writer:
+    with site.make_watcher() as watcher, site.make_writer() as writer:
         done = site.play(
             "playbooks/rolling_upgrade.yml", "-e", "eventstore_version=3.9.4", "-e", "upgrade_accept=3.9.4"
         )
@@ -62,17 +62,17 @@ def test_a_rolling_upgrade_with_managers_takes_the_leader_last_and_loses_no_writ
     assert (watcher.worst, watcher.outages[-1][0]) == (1, leader)
     assert len(writer.acknowledged) > 50
     for address in site.nodes:
-        assert json.loads(curl(f"http://{address}/info")[1])["esVersion"] == "3.9.4.0"
+        assert site.ask_info(address)["esVersion"] == "3.9.4.0"
         wait_for(lambda address=address: not writer.lost(address))
     check_that_the_old_index_is_gone(site, done.stdout)
     check_length(done.stdout, MOST_UPGRADE_LINES)
 
 
 @pytest.mark.parametrize("site", [("127.0.134", "5.0.11", "22.10.5")], indirect=True, ids=["5.0.11"])
-def test_a_full_stop_replaces_the_managers_by_nodes_with_tls(site: Site) -> None:
+def test_a_full_stop_replaces_the_managers_by_nodes_with_tls(site: DefaultSite) -> None:
     events = [str(uuid.uuid4()) for _number in range(20)]
-    assert {append(site.nodes[0], event, "-u", "admin:changeit") for event in events} == {201}
-    login = ("--cacert", str(make_authority(site.folder / "certificates")), "-u", "admin:changeit")
+    assert {site.append(site.nodes[0], event) for event in events} == {201}
+    login = site.login._replace(ca_file=make_authority(site.folder / "certificates"))
     given = {
         "eventstore_version": "22.10.5",
         "eventstore_discovery": "seeds",
@@ -83,9 +83,11 @@ def test_a_full_stop_replaces_the_managers_by_nodes_with_tls(site: Site) -> None
         "stop_cluster": "cluster1",
     }
     output = site.done("playbooks/full_stop_upgrade.yml", "-e", json.dumps(given))
+    site.login = login  # the generated password is that of 5.0
     for host, address in zip(HOSTS, site.nodes):
-        assert json.loads(curl(f"https://{address}/info", *login)[1])["esVersion"] == "22.10.5.0"
-        body = curl(f"https://{address}/streams/test?from=0&count=1000", *login)[1]
+        assert site.ask_info(address)["esVersion"] == "22.10.5.0"
+        assert log_in(address, login, login.with_default_password()) == [200, 401]
+        body = site.curl(address, "/streams/test?from=0&count=1000")[1]
         assert {event["eventId"] for event in json.loads(body)["events"]} == set(events)
         folder = site.lab / host / "config"
         assert not [name for name in ("manager.yaml", "watchdog.esconfig") if (folder / name).exists()]

@@ -3,14 +3,15 @@
 
 from __future__ import annotations
 
-import json
 import typing as t
+import uuid
 from pathlib import Path
 
 import pytest
 import yaml
 
-from tests.support.lab_site import Site, curl, wait_for
+from tests.support.default_site import MODERN, DefaultSite
+from tests.support.lab_site import HOSTS, Site, wait_for
 
 NET = "127.0.107"
 NEW = ("node4", "node5")
@@ -42,8 +43,8 @@ def test_new_nodes_do_not_start_beside_nodes_of_a_smaller_cluster(
 
 
 @pytest.fixture
-def site(tmp_path: Path) -> t.Iterator[Site]:
-    made = Site(tmp_path, NET, eventstore_cluster_mode="nodes")
+def site(tmp_path: Path) -> t.Iterator[DefaultSite]:
+    made = DefaultSite(tmp_path, NET, **MODERN)
     try:
         made.deploy()
         yield made
@@ -52,9 +53,10 @@ def site(tmp_path: Path) -> t.Iterator[Site]:
 
 
 @pytest.mark.slow
-def test_with_an_outage_the_cluster_grows(site: Site) -> None:
+def test_with_an_outage_the_cluster_grows(site: DefaultSite) -> None:
+    event = str(uuid.uuid4())
+    assert site.append(site.master(), event) == 201
     add_machines(site, "inventory")
-    site.done("lab/prepare.yml")  # adds them to the DNS name
     for playbook, *arguments in (
         ("playbooks/stop.yml", "-e", "stop_cluster=cluster1"),
         ("site.yml", "-e", "quorum_until=quorum", "--limit", "node1,node2,node3"),
@@ -62,12 +64,8 @@ def test_with_an_outage_the_cluster_grows(site: Site) -> None:
     ):
         done = site.play(playbook, *arguments)
         assert done.returncode == 0, done.stdout + done.stderr
-    wait_for(lambda: states() == ["master", *["slave"] * 4])
-
-
-def states() -> list[str]:
-    found = []
-    for last in range(11, 16):
-        status, body = curl(f"http://{NET}.{last}:2113/info")
-        found.append(json.loads(body)["state"] if status == 200 else "")
-    return sorted(found)
+    nodes = [f"{NET}.{last}:2113" for last in range(11, 16)]
+    wait_for(lambda: site.has_leader(4, nodes))
+    wait_for(lambda: all(event in site.stored(node) for node in nodes))
+    (secrets,) = {(site.lab / host / "config/cluster.secrets").read_text() for host in (*HOSTS, *NEW)}
+    assert site.login.password in secrets
