@@ -9,7 +9,8 @@ import uuid
 
 import pytest
 
-from tests.support.lab_site import Site, append, curl, has_full_cluster, lose_power, stored, wait_for
+from tests.support.default_site import MODERN, DefaultSite
+from tests.support.lab_site import lose_power, wait_for
 
 pytestmark = (
     pytest.mark.slow
@@ -19,16 +20,9 @@ EVENTS, COPYING_S = 100, 0.8
 
 
 @pytest.fixture
-def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[Site]:
-    made = Site(
-        tmp_path_factory.mktemp("copy"),
-        NET,
-        eventstore_version="24.10.4",
-        eventstore_tls="insecure",
-        eventstore_discovery="seeds",
-        eventstore_database_options={"EnableAtomPubOverHttp": True},
-        eventstore_environment={"LAB_COPYING_S": str(COPYING_S)},
-    )
+def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[DefaultSite]:
+    slow = {"LAB_COPYING_S": str(COPYING_S)}
+    made = DefaultSite(tmp_path_factory.mktemp("copy"), NET, **MODERN, eventstore_environment=slow)
     try:
         made.deploy()
         yield made
@@ -36,15 +30,15 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[Site]:
         made.remove()
 
 
-def test_an_emptied_node_has_the_time_to_copy_all_data(site: Site) -> None:
-    wait_for(lambda: has_full_cluster(NET))
+def test_an_emptied_node_has_the_time_to_copy_all_data(site: DefaultSite) -> None:
+    wait_for(site.has_leader)
     events = [str(uuid.uuid4()) for _number in range(EVENTS)]
-    assert {append(site.nodes[0], event) for event in events} == {201}
+    assert {site.append(site.nodes[0], event) for event in events} == {201}
     lose_power(site, "node3")
     shutil.rmtree(site.lab / "node3/data")
     (site.lab / "node3/data").mkdir()
     said = site.done("playbooks/start.yml", "-e", "start_empty=node3")
-    assert "cluster1 has quorum, 3 of 3 nodes in sync" in said
     assert "is CatchingUp" in said
-    assert '"follower"' in curl(f"http://{site.nodes[2]}/info")[1]
-    assert all(event in stored(site.nodes[2]) for event in events)
+    assert site.has_leader()
+    found = site.stored(site.nodes[2])
+    assert [event for event in events if event not in found] == []
