@@ -7,59 +7,52 @@ import contextlib
 import socket
 import subprocess
 import uuid
-from pathlib import Path
 
 import pytest
-import yaml
 
-from tests.plays.migration import provide_group
-from tests.support.ansible_runs import ANSIBLE_COMPLAINS, start_ansible
-from tests.support.lab_site import ROOT, append, curl, stored
+from tests.plays import default_cluster
+from tests.plays.default_cluster import ATOMPUB, Project
+from tests.support.ansible_runs import ANSIBLE_COMPLAINS, ROOT
+from tests.support.default_site import append, stored
 
 pytestmark = pytest.mark.slow
-
+project = default_cluster.project
 OLD, NEW = "127.1.92.41", "127.1.92.31"
 
 
-def test_a_failed_switch_and_a_failed_return_are_rolled_back(tmp_path: Path) -> None:
-    def play(playbook: str, group: str, *options: str, blocked: str = "") -> str:
-        """Run a playbook. Take the port of the node at ``blocked`` when the checks have passed."""
-        given, said = [ROOT / f"playbooks/{playbook}.yml", "-i", "hosts.yml"], ""
-        for option in (f"eventstore_inventory_group={group}", *options):
-            given += ["-e", option]
-        how = {"cwd": tmp_path, "home": tmp_path / "home", "environment": {"PYTHONUNBUFFERED": 1}}
-        with (
-            contextlib.ExitStack() as ports,
-            start_ansible("ansible-playbook", *given, **how, stderr=subprocess.STDOUT) as run,
-        ):
-            for line in run.stdout or ():
-                said += line
-                if blocked and "TASK [Decide whether the running cluster may be stopped]" in line:
-                    ports.enter_context(socket.create_server((blocked, 2113)))
-        assert bool(run.returncode) == bool(blocked), said
-        assert not ANSIBLE_COMPLAINS.search(said), said
-        return said
-
-    of_new = {"eventstore_tls": "insecure", "eventstore_database_options": {"EnableAtomPubOverHttp": True}}
+def migrate_while_blocked(project: Project, ip: str, options: str) -> str:
+    """Run a migration that must fail, because the port of this node is taken when the checks have passed."""
+    given, said = (ROOT / "playbooks/migrate.yml", "-e", f"eventstore_inventory_group=new {options}"), ""
     with (
-        provide_group(tmp_path, "old", [OLD], "4.1.4", eventstore_cluster_mode="nodes") as old,
-        provide_group(tmp_path, "new", [NEW], "26.0.4", eventstore_migrate_from="old", **of_new) as new,
+        contextlib.ExitStack() as ports,
+        project.start(*given, environment={"PYTHONUNBUFFERED": 1}, stderr=subprocess.STDOUT) as run,
     ):
-        (tmp_path / "hosts.yml").write_text(yaml.safe_dump({"old": old, "new": new}))
-        play("site", "old")
-        play("site", "new")
-        events = [str(uuid.uuid4()) for _event in range(3)]
+        for line in run.stdout or ():
+            said += line
+            if "TASK [Decide whether the running cluster may be stopped]" in line:
+                ports.enter_context(socket.create_server((ip, 2113)))
+    assert run.returncode, said
+    assert not ANSIBLE_COMPLAINS.search(said), said
+    return said
 
-        said = play("migrate", "new", "stop_cluster=old", blocked=NEW)
-        assert f"{NEW}:2113 is held by" in said
-        assert "was rolled back: old takes writes" in said
-        assert append(f"{OLD}:2113", events[0]) == 201
 
-        play("migrate", "new", "stop_cluster=old")
-        assert append(f"{NEW}:2113", events[1]) == 201
+def test_a_failed_switch_and_a_failed_return_are_rolled_back(project: Project) -> None:
+    project.add("old", [OLD], "4.1.4", eventstore_cluster_mode="nodes")
+    project.add("new", [NEW], "26.0.4", eventstore_migrate_from="old", **ATOMPUB)
+    of_old = project.fetch_login(project.play("site", "old"))
+    project.play("site", "new")
+    events = [str(uuid.uuid4()) for _event in range(3)]
 
-        said = play("migrate", "new", "migrate_back=true", "stop_cluster=new", blocked=OLD)
-        assert "was rolled back: new takes writes" in said
-        assert append(f"{NEW}:2113", events[2]) == 201
-        assert all(event in stored(f"{NEW}:2113") for event in events)
-        assert curl(f"http://{OLD}:2113/info")[0] == 0
+    said = migrate_while_blocked(project, NEW, "stop_cluster=old")
+    assert f"{NEW}:2113 is held by" in said
+    assert "was rolled back: old takes writes" in said
+    assert append(of_old, f"{OLD}:2113", events[0]) == 201
+
+    of_new = project.fetch_login(project.play("migrate", "new", stop_cluster="old"))
+    assert append(of_new, f"{NEW}:2113", events[1]) == 201
+
+    said = migrate_while_blocked(project, OLD, "migrate_back=true stop_cluster=new")
+    assert "was rolled back: new takes writes" in said
+    assert append(of_new, f"{NEW}:2113", events[2]) == 201
+    assert all(event in stored(of_new, f"{NEW}:2113") for event in events)
+    assert not project.list_processes("old", "old1")

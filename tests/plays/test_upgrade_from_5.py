@@ -11,7 +11,8 @@ import uuid
 import pytest
 
 from tests.plays.test_finished_upgrades import OPTIONS, make_authority
-from tests.support.lab_site import Site, append, changed, curl, has_full_cluster
+from tests.support.default_site import DefaultSite, ask
+from tests.support.lab_site import changed, curl, has_full_cluster
 
 NET = "127.0.95"
 NODES = [f"{NET}.{last}:2113" for last in (11, 12, 13)]
@@ -22,7 +23,7 @@ pytestmark = pytest.mark.slow
 
 @pytest.fixture(scope="module")
 def site(tmp_path_factory: pytest.TempPathFactory):
-    made = Site(tmp_path_factory.mktemp("from-5"), NET, eventstore_version=OLD)
+    made = DefaultSite(tmp_path_factory.mktemp("from-5"), NET, eventstore_version=OLD)
     make_authority(made.folder / "certificates")
     try:
         for version in (OLD, NEW):
@@ -33,7 +34,7 @@ def site(tmp_path_factory: pytest.TempPathFactory):
         made.remove()
 
 
-def upgrade(site: Site, *arguments: str, playbook: str = "playbooks/full_stop_upgrade.yml", **variables: str):
+def upgrade(site: DefaultSite, *arguments: str, playbook: str = "playbooks/full_stop_upgrade.yml", **variables: str):
     given = {
         "eventstore_version": NEW,
         "eventstore_discovery": "seeds",
@@ -46,18 +47,17 @@ def upgrade(site: Site, *arguments: str, playbook: str = "playbooks/full_stop_up
     return site.play(playbook, "-e", json.dumps(given), *arguments)
 
 
-def over_tls(site: Site, address: str, path: str) -> tuple[int, str]:
-    authority = str(site.folder / "certificates/ca/ca.crt")
-    return curl(f"https://{address}{path}", "--cacert", authority, "-u", "admin:changeit")
+def over_tls(site: DefaultSite, address: str, path: str) -> tuple[int, str]:
+    return ask(site.login._replace(ca_file=site.folder / "certificates/ca/ca.crt"), address, path)
 
 
 def text(output: str) -> str:
     return " ".join(output.split())
 
 
-def test_from_5_0_with_managers_to_22_10_over_tls(site: Site) -> None:
+def test_from_5_0_with_managers_to_22_10_over_tls(site: DefaultSite) -> None:
     events = [str(uuid.uuid4()) for _number in range(20)]
-    assert {append(NODES[0], event, "-u", "admin:changeit") for event in events} == {201}
+    assert {site.append(NODES[0], event) for event in events} == {201}
     before = {each.pid for each in site.processes("")}
     for arguments, said in (
         (("--check",), "There are no managers: every node is a separate service"),
@@ -102,7 +102,7 @@ def test_from_5_0_with_managers_to_22_10_over_tls(site: Site) -> None:
     assert set(changed(again.stdout).values()) == {0}
 
 
-def test_tls_is_switched_off_and_on_by_a_full_stop_only(site: Site) -> None:
+def test_tls_is_switched_off_and_on_by_a_full_stop_only(site: DefaultSite) -> None:
     """After the upgrade above."""
     named = ("-e", "stop_cluster=cluster1", "-e", f"upgrade_accept={NEW}")
     stored = over_tls(site, NODES[0], "/streams/test?from=0&count=1000")[1]
