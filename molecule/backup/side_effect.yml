@@ -10,12 +10,16 @@
     backup_play: >-
       ansible-playbook --inventory={{ backup_project }}/molecule/shared/inventory.yml
       --inventory={{ lookup('ansible.builtin.env', 'MOLECULE_SCENARIO_DIRECTORY') }}/inventory.yml
+    backup_password: "{{ hostvars.node1.eventstore_admin_password }}"
     backup_directory: /var/backups/eventstore/cluster1
     backup_fetched: "{{ lookup('ansible.builtin.env', 'MOLECULE_EPHEMERAL_DIRECTORY') }}/backups"
   tasks:
     - name: Append an event
       ansible.builtin.uri: &append
         url: http://192.168.1.11:2113/streams/old
+        url_username: admin
+        url_password: "{{ backup_password }}"
+        force_basic_auth: true
         method: POST
         headers: {Content-Type: application/vnd.eventstore.events+json}
         body: '[{"eventId": "5a1a8395-94ee-40c1-bf93-aa757b5887f8", "eventType": "test", "data": {}}]'
@@ -48,8 +52,8 @@
 
     - name: Every node has the event from before the backup, and not the one after it
       ansible.builtin.command: >-
-        curl --silent --output /dev/null --write-out '%{http_code}\n' http://{{ item }}:2113/streams/old
-        --next --silent --output /dev/null --write-out '%{http_code}\n' http://{{ item }}:2113/streams/new
+        curl --silent --user admin:{{ backup_password }} --output /dev/null --write-out '%{http_code}\n' http://{{ item }}:2113/streams/old
+        --next --silent --user admin:{{ backup_password }} --output /dev/null --write-out '%{http_code}\n' http://{{ item }}:2113/streams/new
       changed_when: false
       register: backup_read
       until: backup_read.stdout_lines == ['200', '404']
@@ -65,7 +69,7 @@
       loop: [node1, node2, node3]
 
     - name: Scavenge the nodes
-      ansible.builtin.command: "{{ backup_play }} {{ backup_project }}/playbooks/scavenge.yml -e eventstore_admin_password=changeit"
+      ansible.builtin.command: "{{ backup_play }} {{ backup_project }}/playbooks/scavenge.yml"
       changed_when: true
 
     - name: The next deployment has nothing to do

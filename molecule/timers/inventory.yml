@@ -4,8 +4,7 @@ eventstore:
   vars:
     eventstore_version: 24.10.4
     eventstore_cluster_dns: cluster1.eventstore.local
-    eventstore_certificates: /run/lab-hosts/certificates
-    eventstore_admin_password: changeit
+    eventstore_admin_password: "" # this scenario has the real defaults
     eventstore_exporter_port: 9113
     eventstore_backup_schedule: "*:*:00" # each minute
     eventstore_backup_send: test -e /srv/network && cp -r "$BACKUP" /srv/away

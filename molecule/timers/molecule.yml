@@ -3,7 +3,6 @@
 ---
 ansible:
   playbooks:
-    prepare: ../modern/prepare.yml
     side_effect: side_effect.yml
 scenario:
   test_sequence: [destroy, create, prepare, check, converge, side_effect, destroy]

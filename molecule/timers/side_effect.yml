@@ -5,11 +5,14 @@
   gather_facts: false
   environment:
     PATH: "{{ lookup('ansible.builtin.env', 'DOUBLES') }}/hosts:{{ lookup('ansible.builtin.env', 'PATH') }}"
+    PYTHONPATH: "{{ timers_project }}"
   vars:
     timers_project: "{{ lookup('ansible.builtin.env', 'MOLECULE_PROJECT_DIRECTORY') }}"
-    timers_play: >-
+    timers_command: >-
       ansible-playbook --inventory={{ timers_project }}/molecule/shared/inventory.yml
-      --inventory={{ lookup('ansible.builtin.env', 'MOLECULE_SCENARIO_DIRECTORY') }}/inventory.yml {{ timers_project }}/playbooks
+      --inventory={{ lookup('ansible.builtin.env', 'MOLECULE_SCENARIO_DIRECTORY') }}/inventory.yml
+    timers_play: "{{ timers_command }} {{ timers_project }}/playbooks"
+    timers_password: "{{ (lookup('ansible.builtin.file', '/run/lab-hosts/login.json') | from_json)[1] }}"
   tasks:
     - name: One machine, and only one, has backups
       ansible.builtin.shell: |
@@ -101,22 +104,27 @@
       register: timers_gone
       failed_when: timers_gone.rc != 0 or timers_gone.stdout is search('-job-|jobs.json')
 
+    - name: Get the generated login
+      ansible.builtin.import_tasks: ../shared/login.yml
+      vars:
+        login_play: "{{ timers_command }}"
+
     - name: Make the cluster a copy of another one, from the backup that was taken away
       ansible.builtin.shell: |
         cd /run && {{ timers_play }}/clone.yml -e eventstore_backup_schedule= -e "backup_name=$(machine exec node1 ls /srv/away | head -n 1)" \
-          -e eventstore_clone_of=orders -e clone_password=changeit -e eventstore_admin_password=of-staging -e stop_cluster=cluster1 \
+          -e eventstore_clone_of=orders -e clone_password={{ timers_password }} -e eventstore_admin_password=of-staging -e stop_cluster=cluster1 \
           -e restore_again=cluster1
       changed_when: true
 
     - name: Only the new password works, on every node
       ansible.builtin.shell: |
-        for password in of-staging changeit; do
-          curl --silent --cacert /run/lab-hosts/certificates/ca/ca.crt --user "admin:$password" --output /dev/null --write-out '%{http_code}\n' \
+        for password in of-staging {{ timers_password }} changeit; do
+          curl --silent --cacert /run/lab-hosts/ca.crt --user "admin:$password" --output /dev/null --write-out '%{http_code}\n' \
             'https://{{ item }}:2113/users/$current'
         done
       changed_when: false
       register: timers_logins
-      until: timers_logins.stdout_lines == ['200', '401']
+      until: timers_logins.stdout_lines == ['200', '401', '401']
       retries: 10
       delay: 1
       loop: [192.168.1.11, 192.168.1.12, 192.168.1.13]
