@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The drop-in against replaced hosts. The scenario replace tries it on running nodes."""
+"""The drop-in against replaced hosts. integration/hosts/test_replace.py tries it on running nodes."""
 
 from __future__ import annotations
 

@@ -5,7 +5,7 @@ eventstore:
     eventstore_version: 24.10.4
     eventstore_tls: insecure
     eventstore_discovery: seeds
-    eventstore_database_options: {EnableAtomPubOverHttp: true} # the events that are appended
+    eventstore_database_options: {EnableAtomPubOverHttp: true}
   hosts:
     node1: {eventstore_int_ip: 192.168.1.11}
     node2: {eventstore_int_ip: 192.168.1.12}
