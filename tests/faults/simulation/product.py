@@ -463,7 +463,9 @@ class _Action:
 
     def __init__(self, run: _Run, task: Task) -> None:
         self._run, self._given, self.variables, self.plan = run, task, task.variables, run.plan
-        self._task = types.SimpleNamespace(args=task.arguments, check_mode=task.is_dry_run, delegate_to=None)
+        self._task = types.SimpleNamespace(
+            args=task.arguments, check_mode=task.is_dry_run, delegate_to=None, ignore_unreachable=False
+        )
         self._templar = types.SimpleNamespace(template=lambda value, **_how: value)
 
     def visit(self, host: str) -> _Action:
@@ -516,8 +518,14 @@ class _Restore(_Action, es_step.ActionModule):  # type: ignore[misc]  # as above
             self._run.announce(step)
             return real(task, run, step)
 
+        def show_summary(_task: object, *, lines: list[str]) -> None:
+            """Print only what the restore adds, because no wait has prepared the rest."""
+            for line in lines:
+                terminal.show(line)
+
         with (
             mock.patch.object(restore_host, "coordinate", coordinate),
+            mock.patch.object(summary, "show", show_summary),
             mock.patch.object(summary, "finish") as wait,
         ):
             wait.return_value.to_result.return_value = {}
