@@ -112,7 +112,7 @@ def test_the_operator_takes_over_the_ca_and_the_password(project: Project) -> No
     shutil.copy(project.work / "certificates/ca/ca.crt", project.work)
     assert log_in(f"{ip}:2113", login) == [200]
 
-    typed = group["vars"]["eventstore_admin_password"] = "of-the-inventory"  # noqa: S105
+    typed = group["vars"]["eventstore_admin_password"] = "of-the-inventory"  # noqa: S105 - made up
     project.play("users")
     assert log_in(f"{ip}:2113", login, login._replace(password=typed)) == [401, 200]
     assert "cluster.secrets" in project.play("remove", stop_cluster="eventstore")
