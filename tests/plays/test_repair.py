@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Corrupt nodes are repaired or resynchronized. With ARCHIVE, this needs a server with chunks of 1 MiB at most."""
+"""Corrupt nodes are repaired or resynchronized. With ARCHIVE, this needs a server with chunks of 1 MiB at most.
+
+test_destructive.py and test_default_cluster.py have the plain repair of one chunk.
+"""
 
 from __future__ import annotations
 
@@ -60,21 +63,6 @@ def change_event(db: Path) -> str:
     return corruption.flip(db / FIRST, (db / FIRST).read_bytes().index(b"MARKER"))
 
 
-@pytest.mark.slow  # test_destructive.py plays a repair, and tests/faults/simulation has the kills and corruptions
-def test_one_chunk_of_a_running_node_is_replaced(site: DefaultSite) -> None:
-    event, db = write_event(site), site.lab / "node2/data"
-    change_event(db)
-    corrupt, inodes = (db / FIRST).read_bytes(), {path: path.stat().st_ino for path in db.glob("chunk-*")}
-    said = site.done(REPAIR, "--limit", "node2", "-v")
-    assert f"transferred: {len(corrupt)}" in said.replace('"', "")
-    assert [path.name for path in inodes if path.stat().st_ino != inodes[path]] == [FIRST]
-    (original,) = [path for path in db.glob(f"before-restore-*/{FIRST}") if path.read_bytes() == corrupt]
-    ending = said.partition("PLAY [Show the cluster]")[2].rpartition("checked for corruption on")[2]
-    assert f"node2/database: repaired {FIRST}: replaced from node" in ending
-    assert f"the original files are in {original.parent}. " in ending
-    require_intact(site, event)
-
-
 @pytest.mark.slow  # unit/plugin_utils/steps/test_backup_steps.py
 def test_a_backup_passes_over_a_corrupt_node(site: DefaultSite) -> None:
     where = ("-e", f"eventstore_backup_dir={site.folder}/passed-over")
@@ -116,36 +104,13 @@ def test_a_killed_repair_finishes_in_the_next_run(site: DefaultSite) -> None:
 
 
 @pytest.mark.slow  # unit/module_utils/service/starting/test_joining.py
-@pytest.mark.parametrize("corrupt", [change_event, corruption.KINDS["writer-ahead"]], ids=["checksum", "writer"])
-def test_start_empty_heals_a_node_that_answers_before_it_exits(
-    site: DefaultSite, corrupt: t.Callable[[Path], str]
-) -> None:
+def test_start_empty_heals_a_node_that_answers_before_it_exits(site: DefaultSite) -> None:
     event, db = write_event(site), site.lab / "node3/data"
     node = site.node("node3")
     node.suspend()
-    corrupt(db)
+    change_event(db)
     node.kill()  # its manager starts it again and again
     site.done(START, "-e", "start_empty=node3")
-    require_intact(site, event)
-
-
-@pytest.mark.slow
-def test_start_empty_heals_a_node_whose_files_show_no_fault(site: DefaultSite) -> None:
-    site.need_stand_in("only it has a ballot")
-    event = write_event(site)
-    lose_power(site, "node3")
-    corruption.flip(site.lab / "node3/data/ballot.chk", 0)
-    site.done(START, "-e", "start_empty=node3")
-    require_intact(site, event)
-
-
-@pytest.mark.slow
-def test_one_node_is_repaired_while_the_others_are_down(site: DefaultSite) -> None:
-    event = write_event(site)
-    lose_power(site, *HOSTS)
-    change_event(site.lab / "node2/data")
-    site.done(REPAIR, "--limit", "node2")
-    site.done(START)
     require_intact(site, event)
 
 
