@@ -18,8 +18,6 @@ from tests.support.lab_site import Site, append, has_full_cluster, lose_power, s
 
 SITE = "playbooks/site.yml"
 RECOVER = "playbooks/recover.yml"
-SECOND = "{'name': 'second', 'int_tcp_port': 3112, 'ext_tcp_port': 3113, 'int_http_port': 4112, 'ext_http_port': 4113}"
-FIVE_NODES = f"{{{{ [{{'name': 'database'}}, {SECOND}][:1 if inventory_hostname == 'node3' else 2] }}}}"
 
 
 def out_of_reach(site: Site, *hosts: str) -> tuple[str, str]:
@@ -75,16 +73,6 @@ def test_a_start_gives_an_emptied_node_no_vote_next_to_an_outdated_one(cluster: 
     wait_for(lambda: all(event in stored(address) for address in cluster.nodes))
 
 
-@pytest.mark.slow  # test_site.py starts a new cluster with the same roles
-def test_roles_alone_start_a_new_cluster(cluster: Site) -> None:
-    cluster.done("playbooks/remove.yml", "-e", "stop_cluster=cluster1", "-e", "database_remove_data=cluster1")
-    path = cluster.folder / "roles.yml"
-    roles = ["eventstore.cluster.distribution", "eventstore.cluster.services"]
-    path.write_text(json.dumps([{"hosts": "eventstore", "gather_facts": False, "roles": roles}]))
-    cluster.done(str(path))
-    wait_for(lambda: has_full_cluster(cluster.net))
-
-
 def test_new_machines_copy_what_the_last_one_has_by_the_way_that_recover_names(cluster: Site) -> None:
     event = str(uuid.uuid4())
     wait_for(lambda: append(cluster.nodes[0], event) == 201)
@@ -129,50 +117,6 @@ def test_a_new_machine_is_not_started_where_the_one_that_it_replaces_may_return(
     monkeypatch.setattr(cluster, "inventory", inventory)
     said = f"may-return: with node6/database, two leaders become possible if the dead node at {cluster.net}.13 returns"
     assert said in cluster.refused(SITE)
-
-
-@pytest.mark.slow  # unit/module_utils/service/starting/test_start_conditions.py has the decision and the note
-def test_a_manager_starts_its_empty_node_after_those_with_data(tmp_path_factory: pytest.TempPathFactory) -> None:
-    """Of five nodes, two with data and an empty one next to them would be a majority."""
-    site = Site(tmp_path_factory.mktemp("several"), "127.0.76", eventstore_nodes=FIVE_NODES)
-    site.need_managers()
-
-    def runs(node: str) -> bool:
-        return any(f"/node1/config/{node}.yaml" in word for each in site.processes("") for word in each.cmdline())
-
-    try:
-        site.deploy()
-        lose_power(site, "node1", "node2", "node3")
-        shutil.rmtree(site.lab / "node1/data-second")
-        (site.lab / "node1/config/second.yaml.data").unlink()
-        started = site.play("playbooks/start.yml", "--limit", "node1,node3", "-e", "quorum_timeout=5")
-        said = " ".join((started.stdout + started.stderr).split())
-        assert "node1/second would start without data while the other nodes have no quorum" in said
-        assert (runs("database"), runs("second")) == (True, False)
-        assert "4 of 5 nodes in sync" in site.play("playbooks/start.yml").stdout
-        assert "5 of 5 nodes in sync" in site.done("playbooks/start.yml", "-e", "start_empty=node1")
-    finally:
-        site.remove()
-
-
-@pytest.mark.slow  # unit/module_utils/deploy/reports/test_recovery.py has the choice of the hosts
-def test_the_advice_of_recover_stops_the_empty_nodes_that_run(tmp_path_factory: pytest.TempPathFactory) -> None:
-    site, event = Site(tmp_path_factory.mktemp("running"), "127.0.76", eventstore_nodes=FIVE_NODES), str(uuid.uuid4())
-    site.need_managers()
-    try:
-        site.deploy()
-        wait_for(lambda: append(site.nodes[0], event) == 201)
-        wait_for(lambda: event in stored(site.nodes[0]))
-        lose_power(site, "node1")
-        renew(site, "node2", "node3")
-        site.play(SITE, "--limit", "node2", "-e", "new_cluster=cluster1 quorum_timeout=5")
-        commands = next(advice for advice in read_advice(site.refused(RECOVER)) if advice.discards).commands
-        assert [command.playbook for command in commands] == ["stop", "site", "site"]
-        for command in commands:
-            site.done(f"playbooks/{command.playbook}.yml", *command.arguments)
-        wait_for(lambda: all(event in stored(address) for address in site.nodes))
-    finally:
-        site.remove()
 
 
 @pytest.mark.slow  # unit/plugin_utils/steps/test_recover_steps.py has the advice
