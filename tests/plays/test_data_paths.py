@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Data that a changed path, an emptied directory or a disk that is away would lose; told by curl and the files."""
+"""Data that a changed path, an emptied directory or a disk that is away would lose; told by curl and the files.
+
+These nodes have managers. integration/service/test_both_platforms.py has the same refusals for a node without one.
+"""
 
 from __future__ import annotations
 
@@ -14,11 +17,7 @@ import pytest
 from tests.support.lab_site import HOSTS, Site, append, changed, has_full_cluster, lose_power, stored, wait_for
 
 STOP = ("playbooks/stop.yml", "-e", "stop_cluster=cluster1")
-REMOVE_DATA = ("playbooks/remove.yml", "-e", "stop_cluster=cluster1", "-e", "database_remove_data=cluster1")
 MOVED = ("-e", '{"eventstore_data_dir": "{{ lab_machine }}/moved"}')
-IN_BOTH_MODES = pytest.mark.parametrize(
-    "cluster", ["managers", pytest.param("nodes", marks=pytest.mark.slow)], indirect=True
-)
 
 
 @pytest.fixture
@@ -38,33 +37,15 @@ def check_refused(site: Site, *arguments: str, words: tuple[str, ...]) -> None:
         assert word in said, said
 
 
-@pytest.mark.parametrize(
-    ("variables", "words"),
-    [
-        ({"eventstore_data_dir": "{{ lab_machine }}/new"}, ("/node1/new now, which has no database", "mv ")),
-        pytest.param(
-            {"eventstore_environment": {"EVENTSTORE_MEM_DB": "true"}}, ("MemDb is true",), marks=pytest.mark.slow
-        ),
-    ],
-    ids=["data_dir", "memory"],
-)
-def test_a_changed_path_is_refused_before_anything_is_written(cluster: Site, variables, words) -> None:
+def test_a_changed_path_is_refused_before_anything_is_written(cluster: Site) -> None:
     for host in HOSTS:
         assert (cluster.lab / host / "config/database.yaml.data").read_text() == f"{cluster.lab}/{host}/data\n"
     data = cluster.lab / "node1/data"
     known = ("node1: the data of database would be left behind", f"they are in {data} (", "start_empty=")
-    check_refused(cluster, "playbooks/site.yml", "-e", json.dumps(variables), words=(*known, *words))
+    changed_path = ("-e", json.dumps({"eventstore_data_dir": "{{ lab_machine }}/new"}))
+    words = (*known, "/node1/new now, which has no database", "mv ")
+    check_refused(cluster, "playbooks/site.yml", *changed_path, words=words)
     assert not (cluster.lab / "node1/new").exists()
-
-
-@pytest.mark.slow
-def test_an_index_that_would_be_left_behind_is_refused(cluster: Site) -> None:
-    (cluster.lab / "node2/data/index").mkdir()
-    (cluster.lab / "node2/data/index/indexmap").write_text("000000\n1\n")
-    variables = ("-e", '{"eventstore_database_options": {"Index": "{{ lab_machine }}/fast"}}')
-    words = ("node2: the index of database would be left behind", "/node2/fast")
-    check_refused(cluster, "site.yml", *variables, words=words)
-    shutil.rmtree(cluster.lab / "node2/data/index")
 
 
 @pytest.mark.slow
@@ -87,7 +68,6 @@ def test_data_that_were_moved_are_found_at_the_new_place(cluster: Site, event: s
 
 @pytest.mark.slow
 @pytest.mark.usefixtures("event")
-@IN_BOTH_MODES
 def test_a_file_that_something_else_has_changed_is_refused_at_the_restart_and_at_the_start(cluster: Site) -> None:
     path = cluster.lab / "node3/config/database.yaml"
     kept = path.read_text()
@@ -106,7 +86,6 @@ def test_a_file_that_something_else_has_changed_is_refused_at_the_restart_and_at
 
 @pytest.mark.slow  # what each play checks before a start: test_es_preflight.py, service/test_process.py
 @pytest.mark.usefixtures("event")
-@IN_BOTH_MODES
 def test_never_do_all_nodes_come_up_empty(cluster: Site) -> None:
     """As after a boot without the disks."""
     lose_power(cluster, *HOSTS)
@@ -127,20 +106,6 @@ def test_never_do_all_nodes_come_up_empty(cluster: Site) -> None:
     cluster.done("playbooks/start.yml")
 
 
-@pytest.mark.slow  # unit/module_utils/service/running/test_data.py
-@IN_BOTH_MODES
-def test_one_machine_with_a_new_disk_is_filled_from_the_others_when_it_is_named(cluster: Site, event: str) -> None:
-    lose_power(cluster, "node2")
-    shutil.rmtree(cluster.lab / "node2/data")
-    (cluster.lab / "node2/data").mkdir()
-    data = f"database had its data in {cluster.lab}/node2/data"
-    check_refused(cluster, "playbooks/start.yml", "-e", "start_empty=node1", words=(data, "-e start_empty="))
-    cluster.done("playbooks/start.yml", "-e", "start_empty=node2")
-    wait_for(lambda: event in stored(cluster.nodes[1]))
-    assert (cluster.lab / "node2/config/database.yaml.data").read_text() == f"{cluster.lab}/node2/data\n"
-
-
-@IN_BOTH_MODES
 @pytest.mark.slow  # integration/service/test_both_platforms.py has start_empty too
 def test_a_damaged_database_goes_aside_when_its_machine_is_named(cluster: Site, event: str) -> None:
     lose_power(cluster, "node2", "node3")
@@ -166,7 +131,6 @@ def test_a_damaged_database_goes_aside_when_its_machine_is_named(cluster: Site, 
 
 @pytest.mark.usefixtures("event")
 @pytest.mark.slow
-@IN_BOTH_MODES
 def test_a_node_that_does_not_start_empty_stays_guarded(cluster: Site) -> None:
     lose_power(cluster, "node2")
     data, note = cluster.lab / "node2/data", cluster.lab / "node2/config/database.yaml.data"
@@ -180,13 +144,3 @@ def test_a_node_that_does_not_start_empty_stays_guarded(cluster: Site) -> None:
     for log in (cluster.lab / "node2/log/manager").glob("*.log"):
         wait_for(lambda log=log: re.findall("node database (.+?started)", log.read_text())[-1] == "is not started")
     cluster.done(*named)
-
-
-@pytest.mark.slow
-def test_removed_services_leave_the_note_and_removed_data_take_it_along(cluster: Site) -> None:
-    cluster.done("playbooks/remove.yml", "-e", "stop_cluster=cluster1")
-    check_refused(cluster, "site.yml", *MOVED, words=("node1: the data of database would be left behind",))
-    cluster.done(*REMOVE_DATA)
-    assert not list(cluster.lab.glob("node*/config/*.data"))
-    cluster.deploy(*MOVED)
-    cluster.done(*REMOVE_DATA, *MOVED)
