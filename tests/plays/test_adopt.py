@@ -65,11 +65,3 @@ def test_an_option_that_no_node_runs_with_yet_is_named(gossip: Site, tmp_path: P
     assert [line.partition(" Update the inventory to match the node,")[0] for line in named] == [
         f"# - drift: {gossip.net}.12/database: runs with StatsPeriodSec 30, but the inventory has 77."
     ]
-
-
-@pytest.mark.slow  # unit/module_utils/deploy/plan/test_adopt.py
-def test_a_file_of_the_operator_is_not_overwritten(gossip: Site, tmp_path: Path) -> None:
-    mine = tmp_path / "mine.yml"
-    mine.write_text("mine")
-    assert f"{mine} exists already" in gossip.refused("playbooks/adopt.yml", "-e", f"adopt_inventory={mine}")
-    assert mine.read_text() == "mine"

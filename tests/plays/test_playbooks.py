@@ -163,15 +163,6 @@ def test_after_a_playbook_the_machines_of_another_cluster_get_their_own_plan(
     assert "b2 in b1+b2+b3" in done.stdout
 
 
-@pytest.mark.slow  # the test of two clusters
-def test_render_writes_to_a_folder_here_and_says_where(play: Play, tmp_path: pathlib.Path) -> None:
-    done = play("render", {"eventstore": A})
-    assert done.returncode == 0, done.stdout
-    assert f"Written to {tmp_path}/eventstore-rendered: a1, a2, a3" in text(done)
-    files = {path.name for path in (tmp_path / "eventstore-rendered/a1").iterdir()}
-    assert files == {"database.yaml", "manager.yaml", "watchdog.esconfig"}
-
-
 def test_status_without_quorum_fails_after_the_table_unless_it_is_told_not_to(play: Play) -> None:
     done = play("status", {"eventstore": A})
     assert done.returncode == 2, done.stdout

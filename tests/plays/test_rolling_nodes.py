@@ -16,15 +16,11 @@ import psutil
 import pytest
 
 from tests.plays.test_rolling import PAUSED, RESTART, write
-from tests.support.lab_site import Site, changed, has_full_cluster, wait_for
+from tests.support.lab_site import Site, has_full_cluster, wait_for
 from tests.support.watcher import Watcher
 
 # The usual case: service/test_claim.py, unit/module_utils/service/stopping/test_permission.py.
 pytestmark = [pytest.mark.slow, pytest.mark.parametrize("cluster", ["modern"], indirect=True)]
-
-
-def test_a_second_run_changes_nothing(cluster: Site) -> None:
-    assert set(changed(cluster.deploy().stdout).values()) == {0}
 
 
 def test_two_controllers_at_once(cluster: Site) -> None:

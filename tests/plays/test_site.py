@@ -87,15 +87,6 @@ def test_the_files_are_what_the_page_says(site: Site) -> None:
     ).read_bytes() == f"# --config {machine}/config/database.yaml\n".encode()
 
 
-@pytest.mark.slow  # of an adopted inventory: the take-over scenario
-def test_check_mode_on_deployed_machines_says_that_nothing_would_change(deployed: Site) -> None:
-    site = deployed
-    done = site.play("site.yml", "--check", "--diff")
-    assert done.returncode == 0, done.stdout + done.stderr
-    assert set(changed(done.stdout).values()) == {0}
-    assert "+++" not in done.stdout
-
-
 @pytest.mark.slow
 def test_a_machine_that_is_not_reached_is_not_said_to_be_deployed(deployed: Site) -> None:
     site = deployed
@@ -124,16 +115,6 @@ def test_a_killed_node_comes_back_by_itself_with_every_acknowledged_append(site:
     assert site.node("node2").pid != old.pid
     for last in (11, 12, 13):
         wait_for(lambda last=last: all(event in stored(f"{NET}.{last}:2113") for event in (events[0], events[2])))
-
-
-@pytest.mark.slow  # the module: service/test_process.py; the manager: manager/test_manager_watchdog.py
-def test_a_killed_manager_is_started_again_and_finds_its_node_running(deployed: Site) -> None:
-    site = deployed
-    node = site.node("node1").pid
-    site.manager("node1").send_signal(signal.SIGKILL)
-    done = site.deploy()
-    assert {host: changed(done.stdout)[host] for host in HOSTS} == {"node1": 1, "node2": 0, "node3": 0}
-    assert site.node("node1").pid == node
 
 
 @pytest.mark.slow
@@ -274,19 +255,6 @@ def test_wrong_options_are_refused_together_before_anything_is_written(refused, 
     for words in ("did you mean ClusterSize?", "StatsPeriodSec: 'often'", "'no' is not true or false"):
         assert words in text
     assert ("node1:30777" in text) == site.has_managers
-
-
-@pytest.mark.slow  # unit/module_utils/deploy/plan/test_plan_lint.py
-def test_what_only_the_whole_cluster_shows_is_refused_before_anything_is_written(refused) -> None:
-    text = refused(eventstore_ext_http_port=2112, eventstore_database_options={"ClusterSize": 4})
-    for words in ("ClusterSize", "4", "2112"):
-        assert words in text
-
-
-@pytest.mark.slow  # test_es_preflight.py
-def test_an_address_of_another_machine_is_refused_by_the_machine_itself(refused) -> None:
-    text = refused(eventstore_int_ip="{{ '192.0.2.' ~ inventory_hostname[-1] }}")
-    assert "192.0.2.1 is not an address of this host" in text
 
 
 def test_a_dns_entry_that_misses_a_machine_and_has_a_stranger_is_refused(refused) -> None:

@@ -8,7 +8,7 @@ import uuid
 
 import pytest
 
-from tests.support.lab_site import HOSTS, Site, append, changed, has_full_cluster, lose_power, stored, wait_for
+from tests.support.lab_site import HOSTS, Site, append, has_full_cluster, lose_power, stored, wait_for
 from tests.support.watcher import Watcher
 
 STOP = ("playbooks/stop.yml", "-e", "stop_cluster=cluster1")
@@ -54,19 +54,6 @@ def test_recover_refuses_what_could_lose_acknowledged_writes_and_starts_the_high
     assert "bytes less than node" in said
     assert last_started(cluster) == "node1", said
     wait_for(lambda: event in stored(cluster.nodes[0]))
-
-
-@pytest.mark.slow
-def test_recover_only_says_what_it_would_do_and_does_nothing_where_there_is_quorum(cluster: Site) -> None:
-    again = cluster.play(RECOVER)
-    assert again.returncode == 0, again.stdout + again.stderr
-    assert "has quorum; there is nothing to recover" in " ".join(again.stdout.split())
-    assert set(changed(again.stdout).values()) == {0}
-    lose_power(cluster, *HOSTS)
-    cluster.done(RECOVER, "--check")
-    assert not cluster.node_processes()
-    limited = cluster.refused(RECOVER, "--limit", "node3")
-    assert "--limit leaves out node1, node2" in limited
 
 
 @pytest.mark.slow

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Nodes that a wrapper such as run-node.sh starts: the two are one node, whatever happens to either."""
+"""Nodes that a wrapper such as run-node.sh starts. integration/service/test_process.py kills either of them."""
 
 from __future__ import annotations
 
-import psutil
 import pytest
 
 from tests.support.lab_site import Site, has_full_cluster, wait_for
@@ -33,21 +32,4 @@ def test_a_rolling_restart_knows_that_each_node_is_back(site: Site) -> None:
     assert done.returncode == 0, done.stdout + done.stderr
     assert watcher.worst == 1, watcher.worst_nodes
     assert all(site.node(host).pid != before[host] for host in HOSTS)
-    assert has_full_cluster(NET)
-
-
-def test_the_node_of_a_killed_manager_and_a_killed_wrapper_is_not_started_twice(site: Site) -> None:
-    manager, node = site.manager("node2"), site.node("node2")
-    wrapper = node.parent()
-    assert wrapper
-    assert any("run-node.sh" in word for word in wrapper.cmdline())
-    for each in (manager, wrapper):
-        each.kill()
-    wait_for(
-        lambda: not any(each.is_running() and each.status() != psutil.STATUS_ZOMBIE for each in (manager, wrapper))
-    )
-    started = site.play("playbooks/start.yml")
-    assert started.returncode == 0, started.stdout + started.stderr
-    assert site.manager("node2").pid != manager.pid
-    assert site.node("node2").pid == node.pid  # and there is only one
     assert has_full_cluster(NET)
