@@ -6,7 +6,6 @@ eventstore:
     eventstore_cluster_dns: cluster1.eventstore.local
     eventstore_certificates: /run/lab-hosts/certificates
     eventstore_admin_password: changeit
-    eventstore_database_options: {EnableAtomPubOverHttp: true} # the events of the watcher
   hosts:
     node1: {eventstore_int_ip: 192.168.1.11}
     node2: {eventstore_int_ip: 192.168.1.12}
