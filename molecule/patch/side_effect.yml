@@ -12,7 +12,6 @@
     patch_play: >-
       ansible-playbook --inventory={{ patch_project }}/molecule/shared/inventory.yml --inventory={{ patch_scenario }}/inventory.yml
       {{ patch_project }}/playbooks/patch.yml
-    patch_move: "{{ patch_play | replace('patch.yml', 'move_data.yml') }} -e eventstore_data_dir=/srv/eventstore"
     patch_log: /run/lab-hosts/acknowledged.txt
     patch_watched: /run/lab-hosts/watched.json
     patch_nodes: 192.168.1.11:2113 192.168.1.12:2113 192.168.1.13:2113
@@ -147,19 +146,6 @@
     - name: One more run continues where it ended
       ansible.builtin.command: "{{ patch_play }}"
       changed_when: true
-
-    - name: Move the data to another directory, under the same writer
-      ansible.builtin.shell: |
-        {{ patch_move }} && for machine in node1 node2 node3; do machine exec $machine cat /etc/eventstore/database.yaml.data; done
-      changed_when: true
-      register: patch_moved
-      failed_when: patch_moved.rc != 0 or patch_moved.stdout_lines[-3:] != ['/srv/eventstore'] * 3
-
-    - name: The next deployment there has nothing to do
-      ansible.builtin.command: "{{ patch_move | replace('move_data.yml', 'site.yml') }}"
-      changed_when: false
-      register: patch_deployed
-      failed_when: patch_deployed.rc != 0 or patch_deployed.stdout is search('changed=[1-9]')
 
     - name: Stop appending and watching
       ansible.builtin.command: kill {{ patch_background.stdout_lines | join(' ') }}

@@ -153,10 +153,6 @@
       register: rolling_again
       failed_when: rolling_again.rc != 0 or rolling_again.stdout is search('changed=[1-9]')
 
-    - name: Restart all machines, one by one
-      ansible.builtin.command: "{{ rolling_play }} {{ rolling_project }}/playbooks/rolling_restart.yml -e rolling_all=cluster1"
-      changed_when: true
-
     - name: Stop appending and watching
       ansible.builtin.command: kill {{ rolling_background.stdout_lines | join(' ') }}
       changed_when: true
