@@ -81,6 +81,13 @@ def describe_going_back(new: str, old: str) -> str:
     )
 
 
+class _Renamed(t.NamedTuple):
+    """The files that were set aside, in that order, and the ``suffix`` that their names have got."""
+
+    names: list[str]
+    suffix: str
+
+
 class SecondaryIndexes:
     """The files of the nodes of a service that goes from version ``start`` to ``end``.
 
@@ -90,12 +97,15 @@ class SecondaryIndexes:
     def __init__(self, start: str, end: str, directories: t.Sequence[Directory], notes: list[str]) -> None:
         self._start, self._end, self._directories, self._notes = start, end, directories, notes
         self._before_start: dict[str, Listing] = {}
+        self._of_start: dict[str, _Renamed] = {}  # the files that ``start`` has used
 
     def forward(self) -> None:
         """Prepare the stopped nodes for ``end``."""
         for directory in self._directories:
             if must_set_aside(self._start, self._end):
-                self._set_aside(directory, self._end)
+                renamed = self._set_aside(directory, self._end)
+                if FILE in renamed.names and server_traits.traits(self._start).secondary_indexes:
+                    self._of_start[directory.path] = renamed
             if must_set_aside(self._end, self._start):
                 self._before_start[directory.path] = directory.list_files()
 
@@ -103,26 +113,48 @@ class SecondaryIndexes:
         """Prepare the stopped nodes for ``start`` again. If ``end`` has failed before it touched the file, it stays."""
         for directory in self._directories:
             before = self._before_start.get(directory.path)
-            if before is not None and directory.list_files() != before:
+            if renamed := self._of_start.pop(directory.path, None):
+                self._put_back(directory, renamed)
+            elif before is not None and directory.list_files() != before:
                 self._set_aside(directory, self._start)
 
-    def _set_aside(self, directory: Directory, version: str) -> None:
-        """Rename the file and its companions. The file goes last, so that no new one meets the old write-ahead log."""
-        present = directory.list_files()
-        names = sorted(filter(_is_in_use, present), reverse=True)
-        suffix = "~"
-        while any(name + suffix in present for name in (*names, FILE)):
-            suffix += "~"
-        for name in names:
-            directory.rename(name, name + suffix)
-        if FILE in names:
-            why = f"{version} may be unable to use it. {EFFECT}"
-            if not server_traits.traits(version).secondary_indexes:
-                why = f"{version} does not use it, and a later upgrade might not start with it"
-            self._notes.append(
-                f"{FILE} in {directory.path} was set aside as {FILE}{suffix}, because {why}. Delete the old file "
-                "when you no longer need the schemas in it"
-            )
+    def _set_aside(self, directory: Directory, version: str) -> _Renamed:
+        renamed = _rename_files_in_use(directory)
+        if FILE in renamed.names:
+            self._notes.append(_describe_aside(directory, renamed, version))
+        return renamed
+
+    def _put_back(self, directory: Directory, renamed: _Renamed) -> None:
+        """Give ``start`` its own file again, with all schemas, in place of any that ``end`` has begun."""
+        begun = _rename_files_in_use(directory)
+        for name in reversed(renamed.names):
+            directory.rename(name + renamed.suffix, name)
+        self._notes.remove(_describe_aside(directory, renamed, self._end))
+        if begun.names:
+            names = ", ".join(name + begun.suffix for name in sorted(begun.names))
+            self._notes.append(f"You can delete {names} in {directory.path}, which {self._end} had begun to build")
+
+
+def _rename_files_in_use(directory: Directory) -> _Renamed:
+    """Rename the file and its companions. The file goes last, so that no new one meets the old write-ahead log."""
+    present = directory.list_files()
+    names = sorted(filter(_is_in_use, present), reverse=True)
+    suffix = "~"
+    while any(name + suffix in present for name in (*names, FILE)):
+        suffix += "~"
+    for name in names:
+        directory.rename(name, name + suffix)
+    return _Renamed(names, suffix)
+
+
+def _describe_aside(directory: Directory, renamed: _Renamed, version: str) -> str:
+    why = f"{version} may be unable to use it. {EFFECT}"
+    if not server_traits.traits(version).secondary_indexes:
+        why = f"{version} does not use it, and a later upgrade might not start with it"
+    return (
+        f"{FILE} in {directory.path} was set aside as {FILE}{renamed.suffix}, because {why}. Delete the old file when "
+        "you no longer need the schemas in it"
+    )
 
 
 def _is_in_use(name: str) -> bool:

@@ -36,6 +36,8 @@ def change(db: Path, start: str, end: str, *, fails: str = "", is_dry_run: bool 
     def run(version: str, failure: str = "") -> None:
         if failure != "early" and not open_file(db, version):
             raise ServiceError(BINDER_ERROR)
+        if failure == "late" and not (db / "kurrent.ddb").exists():
+            fill(db, {"kurrent.ddb": "created"})
         if failure:
             raise ServiceError("it exited")
 
@@ -88,10 +90,26 @@ def test_the_rollback_keeps_a_file_that_the_new_version_has_not_touched(tmp_path
     assert read(tmp_path) == {"kurrent.ddb": "created"}
 
 
-def test_a_way_back_that_fails_names_the_file_too(tmp_path: Path) -> None:
+@pytest.mark.parametrize("old", [V260, V24])
+def test_a_way_back_that_fails_gives_the_node_its_file_again(tmp_path: Path, old: str) -> None:
+    fill(tmp_path, MIGRATED | {"kurrent.ddb~": "first"})
+    with pytest.raises(ServiceError, match=r"26\.1\.2 runs again\. Fix"):
+        change(tmp_path, V261, old, fails="early")
+    assert read(tmp_path) == MIGRATED | {"kurrent.ddb~": "first"}
+
+
+def test_a_way_back_that_fails_late_sets_aside_the_file_that_it_has_begun(tmp_path: Path) -> None:
     fill(tmp_path, MIGRATED)
-    with pytest.raises(ServiceError, match=r"26\.1\.2 runs again\. kurrent.ddb in .* as kurrent.ddb~"):
-        change(tmp_path, V261, V260, fails="early")
+    with pytest.raises(ServiceError, match=r"runs again\. You can delete kurrent.ddb~~ in .*26\.0\.4 had begun"):
+        change(tmp_path, V261, V260, fails="late")
+    assert read(tmp_path) == MIGRATED | {"kurrent.ddb~~": "created"}
+
+
+def test_a_version_without_the_file_does_not_get_an_inherited_one_back(tmp_path: Path) -> None:
+    fill(tmp_path, MIGRATED)
+    with pytest.raises(ServiceError, match=r"runs again\. kurrent.ddb in .* as kurrent.ddb~"):
+        change(tmp_path, V24, V260, fails="early")
+    assert read(tmp_path) == ASIDE
 
 
 @pytest.mark.parametrize("hops", [[(V261, V24), (V24, V260)], [(V24, V260)]], ids=["went back", "was left behind"])
