@@ -22,6 +22,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.pla
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.admin_login import AdminLogin
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import access, after_start, first_passwords
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import requirements
+from tests.doubles.steps import make_task
 
 ATOMPUB = "EnableAtomPubOverHttp"
 ENCRYPTED = "ENC[AES256_GCM,data:c2VjcmV0,iv:aXY=,tag:dGFn,type:str]"
@@ -114,6 +116,30 @@ def test_a_new_user_with_the_encrypted_text_of_sops_is_refused_before_any_change
     action.variables["eventstore_users"] = [{"name": "shop"}]
     problems = access.check_encrypted_passwords(action)
     assert ["shop: expected the decrypted" in problem.text for problem in problems] == [True] * is_refused
+
+
+@pytest.mark.parametrize(
+    ("given", "state", "is_refused"),
+    [
+        ({"eventstore_admin_password": ENCRYPTED}, "other password", True),
+        ({"eventstore_users": [{"name": "shop", "password": ENCRYPTED}]}, "other password", True),
+        ({"eventstore_users": [{"name": "shop", "password": "plain"}]}, "other password", False),
+        ({"eventstore_admin_password": ENCRYPTED}, "in use", False),
+        ({"eventstore_admin_password": ENCRYPTED}, "no answer", False),
+        ({"eventstore_admin_password": ENCRYPTED, "ansible_play_hosts_all": []}, "other password", False),
+    ],
+)
+def test_a_restore_that_would_set_the_encrypted_text_of_sops_is_refused_before_any_change(
+    given: dict[str, object], state: str, is_refused: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    accepts = Mock(return_value=state == "in use", side_effect=GossipError(state) if state == "no answer" else None)
+    monkeypatch.setattr(access, "_connect", Mock(return_value=Mock(accounts=Mock(accepts=accepts))))
+    monkeypatch.setattr(requirements, "find_machine_problems", lambda *_given, **_how: [])
+    planned = make_action("26.0.4", is_new=False).plan
+    task = make_task({"preflight_plan": planned, "ansible_play_hosts_all": ["es1"], "hostvars": {"es1": {}}, **given})
+    problems = requirements._find_problems(task, requirements.Purpose("restore"), t.cast("t.Any", {"has_quorum": True}))
+    assert ["expected the decrypted" in problem["text"] for problem in problems] == [True] * is_refused
+    assert ENCRYPTED not in str(problems)
 
 
 def mark(action: t.Any, *, names_acl: bool) -> t.Any:
