@@ -39,7 +39,7 @@ ALLOWED = {
     f"{UTILS}/service/defining/replacement.py": (1, "a drop-in"),
     f"{UTILS}/service/providers/shut_out.py": (2, "a drop-in"),
     f"{UTILS}/service/providers/restarter.py": (2, "a pid file and its lock"),
-    f"{UTILS}/service/defining/secondary_indexes.py": (1, "kurrent.ddb, by the gate or the mirror"),
+    f"{UTILS}/service/defining/secondary_indexes.py": (3, "kurrent.ddb, by the gate or the mirror; a warning"),
     f"{UTILS}/service/providers/unit_files.py": (2, "units"),
     f"{UTILS}/service/defining/upgrade.py": (2, "configuration files"),
     f"{UTILS}/deploy/software/installed.py": (1, "the name of an unpacked version"),
