@@ -115,8 +115,8 @@ breaking_changes:
     ``status`` fails with ``stream-filter-on`` while a node runs with the stream existence filter and the inventory does not ask for it. Steps 3, 5 and 6 of the
     checklist end that.
   - >-
-    ``status`` fails with ``open-projections`` for a cluster of 20.6 to 22.10 with TLS and projections, whose events anyone can read. No playbook brings a
-    closed cluster into that state. Upgrade to 23.10, or set ``eventstore_accept_open_projections: true``.
+    ``status`` fails with ``open-projections`` for a cluster of 20.6 to 22.10 with TLS and projections, whose events anyone can read. No deployment or upgrade
+    brings a closed cluster into that state. Upgrade to 23.10, or set ``eventstore_accept_open_projections: true``.
   - >-
     ``status`` fails with ``replication-port-open`` while the replication port of 5.x or earlier admits anyone. Run ``site``, or set
     ``eventstore_firewall_peers: [any]`` if another firewall closes the port.
@@ -210,6 +210,10 @@ bugfixes:
   - >-
     ``move_data`` without a quorum now says to run ``stop`` first if only some nodes of a host are down. It refuses a node that has joined the cluster within
     seconds, and no longer follows that with the error of another host.
+  - >-
+    ``move_data`` advised deleting the whole former directory, although it could have the only copy of the old data of a restore, or of the schemas in a
+    ``kurrent.ddb~``. It now names these.
+  - If the return to an older series failed on a host, its node ran the newer one again without its secondary indexes and schemas. It now gets them back.
   - "``renew_certificates`` said \"nothing to renew\" when it had changed the trusted CAs."
   - "``verify_data`` crashed on a host in FIPS mode if the database had many streams."
   - A single node of 26.2 that has no licence key and cannot reach the vendor was reported as ``licence-invalid``.

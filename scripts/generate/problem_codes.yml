@@ -1828,8 +1828,8 @@ codes:
     severity: [warning, preflight]
     meaning: >-
       From 20.6 to 22.10, a client without a user can read all events through the streams that projections write,
-      whatever the default ACL says. No playbook brings a closed cluster into that state, and `status` fails for one
-      that is in it.
+      whatever the default ACL says. Only the restore or clone of such a log brings a closed cluster into that state.
+      `status` fails for a cluster that is in it.
     remedy: >-
       Use 23.10 or later, or create the cluster with `RunProjections: None`. Turning projections off later does not
       close the streams that they have written. To accept that anyone can read all events, set
