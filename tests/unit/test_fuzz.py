@@ -3,9 +3,11 @@
 
 from __future__ import annotations
 
+import gc
 import os
 import random
 import time
+import typing as t
 
 import pytest
 
@@ -16,6 +18,14 @@ INPUTS = int(os.environ.get("FUZZ", "60"))
 # CPU time; a loaded machine does not count. The slowest, YAML in Python, takes some 10 microseconds a character.
 SECONDS, SECONDS_A_CHARACTER = 0.2, 100e-6
 PARSERS = parsers()
+
+
+@pytest.fixture(autouse=True)
+def _leave_out_earlier_objects() -> t.Iterator[None]:
+    """A search for cycles among the objects of all other tests takes longer than a parser may."""
+    gc.freeze()
+    yield
+    gc.unfreeze()
 
 
 @pytest.mark.parametrize("name", PARSERS)
