@@ -22,7 +22,7 @@ END_S, STOP_S = 55 * 60, 75 * 60
 # How long CI's checks take on a computer on which the jobs take as long as tests/durations.json says.
 CHECKS_S = 45 * 60
 FASTEST = 0.5  # the jobs also wait for nodes, which no processor shortens
-# With these, CI runs every playbook. They are jobs only because a slow computer has no time for them.
+# With these, CI runs every playbook, so they start however late it is. They are jobs so that STOP_S applies to them.
 FIRST = (
     "tests/plays/test_default_node.py",
     "tests/plays/test_default_cluster.py",
@@ -64,10 +64,12 @@ class Queue:
         self._lock = threading.Lock()
 
     def take(self, now_s: float) -> tuple[Job, float] | None:
-        """Remove and return the first job that should end in time, with the time of its end."""
+        """Remove and return the first job that may start, with the time of its end."""
         with self._lock:
-            job = next((job for job, seconds in self.left.items() if now_s + seconds <= END_S), None)
-            return (job, now_s + self.left.pop(job)) if job else None
+            for job, seconds in self.left.items():
+                if now_s + seconds <= END_S or (job.name in FIRST and now_s < STOP_S):
+                    return job, now_s + self.left.pop(job)
+            return None
 
 
 def show_plan(queue: Queue, now_s: float) -> None:
@@ -95,7 +97,7 @@ def main() -> int:
     checks_s = options.minute * 60
     began = time.monotonic() - checks_s
     print(f"\n== slow tests: the checks took {options.minute:g} minutes, and a job must end by minute {END_S // 60}")
-    if checks_s >= END_S:
+    if checks_s >= STOP_S:
         print("All slow tests were left out. make test-slow runs them.")
         return 0
     state, record = code_state.CodeState(ROOT), Record(release_tests.PASSES)

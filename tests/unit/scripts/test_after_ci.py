@@ -77,8 +77,13 @@ def test_a_job_that_is_stopped_neither_passes_nor_fails(main: Main, monkeypatch:
     assert (code, "0 passed, 0 failed, 0 skipped, 1 stopped" in said) == (0, True)
 
 
+def test_the_jobs_that_run_every_playbook_start_also_on_a_slow_computer(main: Main) -> None:
+    code, said = main({after_ci.FIRST[0]: "false", "other": "true"}, "--minute", "74")
+    assert (code, "left out other == slow jobs: 0 passed, 1 failed" in said) == (1, True)
+
+
 @pytest.mark.parametrize(
-    ("arguments", "words"), [(["--list"], "from minute 45 to 45 bad"), (["--minute", "55"], "All slow tests were left")]
+    ("arguments", "words"), [(["--list"], "from minute 45 to 45 bad"), (["--minute", "75"], "All slow tests were left")]
 )
 def test_nothing_runs_for_a_list_or_without_time(main: Main, arguments: list[str], words: str) -> None:
     code, said = main({"bad": "false"}, *arguments)
