@@ -232,6 +232,31 @@ def test_of_two_overlapping_first_runs_the_second_is_refused_on_every_host(hosts
     assert hosts.list_passwords() == ["old", "", ""]
 
 
+@pytest.mark.parametrize(("is_dry_run", "writes"), [(False, 3), (True, 6)])
+def test_a_deployment_writes_the_file_once_on_each_host(
+    hosts: Hosts, monkeypatch: pytest.MonkeyPatch, is_dry_run: bool, writes: int
+) -> None:
+    """It stores the secrets before the certificates, and again before the configuration."""
+    call = Mock(side_effect=kept_secrets.host_calls.call)
+    monkeypatch.setattr(kept_secrets.host_calls, "call", call)
+    action = hosts.begin(is_dry_run=is_dry_run)
+    kept_secrets.remember(action, OLD)
+    for action.host in "bcaabc":
+        kept_secrets.store(action)
+    assert (call.call_count, hosts.list_passwords()) == (writes, ["" if is_dry_run else "old"] * 3)
+
+
+def test_secrets_that_change_during_a_write_are_not_taken_as_stored(
+    hosts: Hosts, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    action = hosts.begin()
+    kept_secrets.remember(action, OLD)
+    with monkeypatch.context() as meanwhile:
+        meanwhile.setattr(kept_secrets.host_calls, "call", lambda *_given, **_how: kept_secrets.remember(action, NEW))
+        kept_secrets.store(action)
+    assert (kept_secrets.store(action), hosts.list_passwords()) == (True, ["new", "", ""])
+
+
 def test_a_later_file_is_replaced_only_if_it_cannot_be_the_one_that_counts() -> None:
     later, earlier = Answer(FOUND, NEW.format()), Answer(FOUND, OLD.format())
     for others, is_outdated in ((earlier, True), (Answer(kept_secrets.SILENT), False)):
