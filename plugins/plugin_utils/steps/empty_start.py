@@ -20,6 +20,7 @@ from ...module_utils.deploy.fence.record import list_own_nodes
 from ...module_utils.deploy.host_files import File
 from ...module_utils.host.coordination import ModuleFailed
 from ...module_utils.recovery.backup import catalog, presence, store
+from ...module_utils.recovery.before_site import BackupPlace
 from ...module_utils.service.starting import holds
 from ..common import current_playbook, findings, runs
 from ..common.action import TaskFailure
@@ -125,17 +126,23 @@ def _search_repository(task: Task) -> bool | None:
     return repository.has_backups(task) if Reader.of(task).read("eventstore_backup_repository") else False
 
 
-def _search_host(task: Task, host: str) -> bool:
-    machine, cluster = task.plan["hosts"][host], task.plan["cluster_name"]
+def locate_backups(task: Task, host: str) -> BackupPlace:
     directory = str(_read(task, host, "eventstore_backup_dir") or store.DIRECTORY)
-    if machine["platform"] == "linux":
-        data = next((node["options"]["Db"] for node in machine["nodes"]), "")
-        return task.call_on(host, presence.has_backups, directory, cluster, data)
+    data = next((node["options"]["Db"] for node in task.plan["hosts"][host]["nodes"]), "")
+    return BackupPlace(directory, task.plan["cluster_name"], data)
+
+
+def _search_host(task: Task, host: str) -> bool:
+    if (seen := task.preflight_results[host].get("has_backups")) is not None:
+        return seen
+    place = locate_backups(task, host)
+    if task.plan["hosts"][host]["platform"] == "linux":
+        return task.call_on(host, presence.has_backups, *place)
     from ..common.windows_host import WindowsHost  # a play without Windows hosts does not load these
     from ..windows import backups
 
     with visit_host(task, host) as visitor:
-        return backups.has_backups(WindowsHost(visitor, host, is_dry_run=True), directory, cluster)
+        return backups.has_backups(WindowsHost(visitor, host, is_dry_run=True), place.directory, place.cluster)
 
 
 def _search_other_storage(task: Task, hosts: t.Sequence[str]) -> bool:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The inspection of a Linux host in playbook site and the role deploy, which saves their later steps two calls.
+"""The inspection of a Linux host in playbook site and the role deploy, which saves their later steps three calls.
 
 Both inspect the host anew before each deployment, or playbook apply has just done so. Other roles and playbooks may
 not, so they ignore these notes.
@@ -10,12 +10,15 @@ from __future__ import annotations
 import time
 import typing as t
 
-from ...module_utils.deploy.checks import before_site
+from ansible.errors import AnsibleError
+
+from ...module_utils.common.errors import EventStoreError
 from ...module_utils.deploy.plan.services import build_service_entries
 from ...module_utils.host.coordination import Notes
+from ...module_utils.recovery import before_site
 from ..common.remote import notes
 from ..deploy.work import is_site
-from . import node_certificates
+from . import empty_start, node_certificates
 
 if t.TYPE_CHECKING:
     from ...module_utils.config.certificates.placement import Examination
@@ -34,10 +37,18 @@ def inspect(task: Task, machine: InspectedMachine) -> HostState:
     if place and place.key_password is not None:  # a host gets no secret before it has passed the checks
         place = None
     services = [entry["name"] for entry in build_service_entries(task.host_plan)]
-    found = task.call(before_site.inspect, machine, place, services, controller_time=time.time())
+    found = task.call(before_site.inspect, machine, place, services, _locate_backups(task), controller_time=time.time())
     notes.keep(_CERTIFICATE.of(task.host), found.certificate)
     notes.keep(_PROTECTION.of(task.host), found.protection)
     return found.look
+
+
+def _locate_backups(task: Task) -> before_site.BackupPlace | None:
+    """Return None if the operator wants no search for backups, or if the search has to say why it cannot be made."""
+    try:
+        return None if "new_cluster" in task.variables else empty_start.locate_backups(task, task.host)
+    except (AnsibleError, EventStoreError):
+        return None
 
 
 def recall_certificate(task: Task) -> Examination | None:

@@ -13,7 +13,7 @@ from tests.doubles.hosts.company import ADDRESSES, SUDO_PASSWORD, Company, on
 VERSION = "26.0.4"
 GIVEN = {"environment": "given-token-7c1e", "user": "given-password-5b9d", "sudo": SUDO_PASSWORD}
 # The modules that es_step has packed for its calls.
-CALLS = {"site": "_deploy_checks_before_site.py", "status": "_recovery_host_status.py"}
+CALLS = {"site": "_recovery_before_site.py", "status": "_recovery_host_status.py"}
 _PRIVATE_KEY = re.compile(r"-----BEGIN [A-Z ]*PRIVATE KEY-----\n(.*?)-----END", re.DOTALL)
 
 

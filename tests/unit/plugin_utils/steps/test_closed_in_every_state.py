@@ -44,6 +44,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import (
     repository,
     requirements,
     scale,
+    site_look,
     status,
 )
 from tests.doubles import backup_repository
@@ -117,6 +118,40 @@ def test_a_deployment_holds_the_nodes_wherever_a_backup_lies(playbook: str, wher
     assert [hold.awaits_data for hold in list_holds(prepare(playbook))] == [True]
     assert list_holds(prepare(playbook, new_cluster="orders")) == []
     assert list_holds(prepare(playbook, node={"has_data": True})) == []
+
+
+def inspect_for_site(task: t.Any) -> t.Any:
+    """Give each host the result of the real inspection of site, and return a record of the later calls."""
+    for host, variables in task.variables["hostvars"].items():
+        own = make_task({**task.variables, **variables, "inventory_hostname": host})
+        look = {**variables["preflight_look"], "absent_user": None, "absent_group": None}
+        with mock.patch.object(site_look.before_site.preflight, "inspect", return_value=look):
+            variables["preflight_look"] = site_look.inspect(own, t.cast("t.Any", {"provider": "process"}))
+    task.call_on = mock.Mock(side_effect=task.call_on)
+    return task.call_on
+
+
+@pytest.mark.parametrize(("where", "count"), [("elsewhere", 0), ("on-es1", 1), ("on-es3", 1)])
+def test_site_finds_the_backups_of_the_hosts_when_it_inspects_them(where: str, count: int) -> None:
+    put_backup(where)
+    task = prepare("site")
+    later = inspect_for_site(task)
+    assert (len(list_holds(task)), later.call_count) == (count, 0)
+
+
+def test_backups_that_the_inspection_cannot_read_are_unknown() -> None:
+    Path("on-es2").write_text("not a directory")
+    task = prepare("site")
+    inspect_for_site(task)
+    with pytest.raises(TaskFailure, match=f"{empty_start.UNKNOWN}: .*the host es2"):
+        requirements.check(task)
+
+
+@pytest.mark.parametrize("given", [{"node": {"has_data": True}}, {"new_cluster": "orders"}])
+def test_the_inspection_leaves_backups_alone_that_no_search_needs(given: t.Any) -> None:
+    task = prepare("site", **given)
+    inspect_for_site(task)
+    assert "has_backups" not in task.preflight_results["es1"]
 
 
 @pytest.mark.parametrize(("command", "count"), [(f"echo {BACKUP.name}", 1), ("true", 0)])

@@ -19,10 +19,10 @@ from ansible.plugins.shell import powershell
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import EMPTY_HINT
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import before_site, shell_look
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import shell_look
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import host_status
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import before_site, host_status
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import preflight
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import admission

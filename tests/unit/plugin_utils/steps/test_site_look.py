@@ -12,9 +12,9 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates.placement import Examination
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates.sets import Certificates
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import before_site
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.host_updates import Protection
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import before_site
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.step import Task
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import patch, site_look
 from tests.doubles.steps import make_task
