@@ -23,7 +23,7 @@ _SKIPPED: StepResult = {"skipped": True}
 
 def set_up(task: Task, *, only_if_used: bool = False) -> StepResult:
     """Give the host the timers of the inventory. ``only_if_used``: skip a host without schedules and timers."""
-    if only_if_used and not _are_used(task):
+    if only_if_used and not are_used(task):
         return _SKIPPED
     return job_timers.describe(write(task))
 
@@ -45,13 +45,13 @@ def remove(task: Task) -> StepResult:
 
 def may_exist(task: Task) -> bool:
     """Tell whether a host can have timers. A schedule that was deleted from the inventory has left its timer."""
-    if task.plan.get("is_unmanaged") or _are_used(task):
+    if task.plan.get("is_unmanaged") or are_used(task):
         return True
     has_systemd = task.host_plan["platform"] == "linux" and task.plan["provider"] != "process"
     return has_systemd and _has_services(task)
 
 
-def _are_used(task: Task) -> bool:
+def are_used(task: Task) -> bool:
     """Tell whether a host has timers or schedules. An empty schedule counts, because it removes a timer."""
     has_schedule = any(name in task.variables for name in SCHEDULES.values())
     has_timer = bool(get_host_state(task.variables).get("deployed", {}).get("timers"))

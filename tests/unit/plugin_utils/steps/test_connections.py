@@ -166,17 +166,25 @@ def test_the_users_of_a_deployment_depend_on_the_cluster_as_it_was_before(monkey
     assert seen[0]["ansible_facts"]["es_gossip"] == {"has_quorum": False}
 
 
-@pytest.mark.parametrize("other_hosts", [[], ["node2"]])
+@pytest.mark.parametrize(
+    ("other_hosts", "given", "calls"),
+    [
+        ([], {"scavenge_schedule": "daily"}, [("secrets", None), ("jobs", "node1")]),
+        ([], {"look": {"deployed": {"timers": ["es-scavenge.timer"]}}}, [("secrets", None), ("jobs", "node1")]),
+        ([], {}, [("secrets", None)]),
+        (["node2"], {"scavenge_schedule": "daily"}, []),
+    ],
+)
 def test_only_the_restore_of_a_whole_cluster_gives_each_host_and_its_jobs_the_login(
-    monkeypatch: pytest.MonkeyPatch, other_hosts: list[str]
+    monkeypatch: pytest.MonkeyPatch, other_hosts: list[str], given: t.Any, calls: t.Any
 ) -> None:
-    host = Host()
+    host = Host(**given)
     monkeypatch.setattr(access.restore_host, "read_request", lambda _task: Mock(other_hosts=other_hosts))
     monkeypatch.setattr(kept_secrets, "survey", lambda _task: kept_secrets.SecretsSurvey("cluster1", [], KEPT.format()))
     monkeypatch.setattr(kept_secrets, "store", lambda _task: host.answer("secrets", None, True))
     monkeypatch.setattr(access.job_logins, "update", lambda _task, name: host.answer("jobs", name, False))
     host.run("access.store_login")
-    assert host.calls == ([] if other_hosts else [("secrets", None), ("jobs", "node1")])
+    assert host.calls == calls
 
 
 def test_only_the_steps_that_a_migration_can_roll_back_go_on_without_a_host(monkeypatch: pytest.MonkeyPatch) -> None:
