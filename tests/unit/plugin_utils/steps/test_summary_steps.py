@@ -198,6 +198,13 @@ def test_only_an_unchanged_site_does_not_wait_for_the_cluster_to_settle(
     assert [each["settle"] for each in asked] == [expected]
 
 
+@pytest.mark.parametrize(("has_started", "expected"), [(False, 0.0), (True, 1.0)])
+def test_the_wait_before_the_first_turn_settles_only_after_a_start(ended, asked, has_started, expected):
+    hostvars, known = {"host2": {REGISTERED: {"changed": has_started}}}, {"preflight_playbook": "rolling_restart"}
+    ended(healthy(), hostvars, known=known, is_shown=False, stopping=["host1"])
+    assert [each["settle"] for each in asked] == [expected]
+
+
 def test_a_deferred_summary_comes_last_with_the_result_before_the_advice(ended, shown, monkeypatch, tmp_path):
     monkeypatch.setattr("ansible.constants.DEFAULT_LOCAL_TMP", str(tmp_path))
     assert ended(healthy(), is_shown=True, is_deferred=True, done="restored", lines=["To undo it: ..."])[2] == []
