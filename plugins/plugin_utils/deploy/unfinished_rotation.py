@@ -14,6 +14,10 @@ if t.TYPE_CHECKING:
     from ..common.action import Action
 
 CODE = "rotation-unfinished"
+_BESIDE_A_FAULT = (
+    "If the rotation fails at a host that only playbook site can repair, stop the node of that host, and leave it out "
+    "of the rotation with --limit"
+)
 
 
 def list_users(kept: Secrets) -> list[str]:
@@ -26,11 +30,11 @@ def is_left_to_site(kept: Secrets) -> bool:
     return kept.pending == LOGIN or (kept.pending == COPY and not kept.former_ca)
 
 
-def report(kept: Secrets) -> Problem:
+def report(kept: Secrets, hint: str = "") -> Problem:
     options = {"rotate_users": kept.pending} if list_users(kept) else {}
     command = Playbook("site") if is_left_to_site(kept) else Playbook("rotate_secrets", options)
     remedy = Remedy("If no run is at work on that, finish it from any controller", command)
-    return Problem(CODE, "the hosts have new secrets, but the former ones may still log in", "", remedies=[remedy])
+    return Problem(CODE, "the hosts have new secrets, but the former ones may still log in", hint, remedies=[remedy])
 
 
 def check(action: Action) -> list[Problem]:
@@ -49,4 +53,4 @@ def refuse_certificates(action: Action) -> None:
     """Raise TaskFailure while the CA changes: only the three steps of a renewal keep the nodes together."""
     kept = kept_secrets.read(action)
     if kept.former_ca:
-        raise TaskFailure.of([report(kept).facts()], "No certificates were installed:")
+        raise TaskFailure.of([report(kept, _BESIDE_A_FAULT).facts()], "No certificates were installed:")
