@@ -7,18 +7,21 @@ release_summary: |
 
   **From 3.0.0**
 
-  1. Finish any upgrade, migration or restore with the release that began it. Then `install this release <docs/docsite/rst/install.rst>`__ on every
-     controller, including CI, AWX and any that you keep for a disaster. Do not use 3.0.0 on the cluster again: after a rotation, its ``site`` locks out clients.
-  2. Change your inventory and your own playbooks as the breaking changes below say. If you use SOPS, or have clients that rely on Apple's keychain, do those
-     two steps before any other.
+  1. Finish any upgrade, migration or restore with the release that began it. Then `install this release <docs/docsite/rst/install.rst>`__ with ``--force`` on
+     every controller, including CI, AWX and any that you keep for a disaster. Do not use 3.0.0 on the cluster again: after a rotation, its ``site`` locks out
+     clients.
+  2. Change your inventory and your own playbooks as the breaking changes below say. Begin with those about SOPS and Apple's keychain, if they concern you.
   3. With server 21.10 or later, run ``verify_data`` before any restart, and before the next scavenge is due. If it finds misnumbered events,
      `save and accept them <docs/docsite/rst/troubleshooting.rst#misnumbered-events>`__.
-  4. If your default ACL limits ``read``, ``write`` or ``delete``, list the applications that write metadata under ``write_metadata``, and run ``definitions``.
-  5. Run ``site --check --diff``, and then ``site`` on all hosts. It updates the certificates of a generated CA, the bans, the firewall and the scheduled jobs,
-     and restarts no node. If it creates ``certificates/ca/addresses``, commit that file.
-  6. Run ``rolling_restart``, which restarts only the servers that need it, and then ``status``. It has new checks, and prints the cure for each that fails.
-  7. Add ``&keepAliveInterval=10000&keepAliveTimeout=10000`` to the connection strings of your applications.
+  4. If ``eventstore_default_acl`` limits ``read``, ``write`` or ``delete``, list the applications that write metadata under ``write_metadata``, and run
+     ``definitions``. The ACL that a new cluster has got without that variable needs no change.
+  5. Run ``site --check --diff``, and then ``site`` on all hosts. It updates the units, the certificates of a generated CA, the bans, the firewall and the
+     scheduled jobs, and restarts no node. If it creates ``certificates/ca/addresses``, commit that file.
+  6. Run ``rolling_restart``, which restarts only the servers that need it. That includes every built-in manager, with its nodes. Then run ``status``. It has
+     new checks, and prints the cure for each that fails.
+  7. Add ``&keepAliveInterval=10000&keepAliveTimeout=10000`` to the connection strings of your gRPC clients.
   8. Read the security fixes below. Most of them say how to repair what an earlier release has left behind.
+  9. Run ``apply``, which should find nothing to do. From now on, it runs the playbooks that a change of your inventory needs.
 
   **From 2.x or earlier**, install this release, and follow the checklist of 3.0.0 below together with this one. Make the changes that both releases ask for
   before you run any playbook, and run each playbook only once.
