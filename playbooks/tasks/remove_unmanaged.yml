@@ -30,6 +30,3 @@
     name: eventstore.cluster.distribution
     tasks_from: remove.yml
   when: preflight_plan.hosts[inventory_hostname].software.archive is string
-
-- name: Show the result
-  eventstore.cluster.es_step: {run: remove.show_unmanaged}

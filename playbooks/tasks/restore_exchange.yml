@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Carries out the plan of restore_plan.yml. A dry run ends before this.
+# Carries out the plan of restore_plan.yml. A dry run leaves this out.
 - name: Stop the nodes, and exchange the files
   ansible.builtin.import_tasks: job.yml
   vars:

@@ -24,7 +24,7 @@ from ..common.playbook_options import read_given
 from ..common.remote import notes
 from ..common.terminal import show
 from ..deploy.lasting_secrets import require_logins
-from . import backup_verify, report, restore_host
+from . import backup_verify, report, restore, restore_host
 from .backup_copies import Copies
 
 if t.TYPE_CHECKING:
@@ -158,6 +158,9 @@ def remove_copies(task: Task) -> StepResult:
     return {"changed": bool(removed), "diff": {"before": {"data": removed}, "after": {"data": []}}}
 
 
-def end_dry_run(task: Task) -> None:
-    """Say what a real run would do."""
-    report.outcome(task, done=f"a copy of {Reader.of(task).read('eventstore_clone_of')}")
+def summarize(task: Task) -> None:
+    """Do as ``restore.summarize``, but a dry run has planned no restore."""
+    if task.is_dry_run:
+        report.outcome(task, done=f"a copy of {Reader.of(task).read('eventstore_clone_of')}")
+    else:
+        restore.summarize(task)

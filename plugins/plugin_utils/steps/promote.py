@@ -150,7 +150,7 @@ def conclude(task: Task, sites: Sites, request: steps.Request, *, is_stopped: bo
         "prepares": bool(made.stops or made.new),
         "is_full_stop": made.is_full_stop,
         "runs_hooks": made.runs_hooks,
-        "has_old_data": _has_old_data(made),
+        "has_old_data": bool(made.returning or made.returned),
         "only_previews": _only_previews(task, made),
     }
 
@@ -178,19 +178,16 @@ def end_preview(task: Task) -> None:
 
 
 def show_result(task: Task) -> None:
-    """Print the outcome of a dry run, or what ``finish`` has left for the end."""
-    made = notes.need(DECISION)
+    """Print the outcome of a dry run, or the summary of ``finish`` with the events that only the old site has."""
     if task.is_dry_run:
-        _end_dry_run(task, made)
-    elif _has_old_data(made):
-        report_own_events(task)
+        _end_dry_run(task, notes.need(DECISION))
     else:
-        _leave_out_lost(task)
-        summary.show(task)
+        _show_summary(task, _describe_own_events(task))
 
 
-def _has_old_data(made: decision.Decision) -> bool:
-    return bool(made.returning or made.returned)
+def _show_summary(task: Task, lines: list[str]) -> None:
+    _leave_out_lost(task)
+    summary.show(task, lines=lines)
 
 
 def _end_dry_run(task: Task, made: decision.Decision) -> None:
@@ -345,16 +342,13 @@ def release(task: Task) -> StepResult:
 
 
 def finish(task: Task) -> StepResult:
-    """Wait for the cluster, and summarise it with the fence, how clients connect, and what is left to do.
-
-    If the events of the old site are counted next, which can take long or fail, the summary is printed at once.
-    """
+    """Wait for the cluster, and summarise it with the fence, how clients connect, and what is left to do."""
     made = notes.need(DECISION)
     lines = [*fence.describe(task), *messages.format_end(task.plan, made.history), *made.repairs]
     if not made.runs_hooks:
         lines += hooks.note_skipped(task, task.preflight_results)
     _leave_out_lost(task)
-    ending = summary.Ending("quorum", done="in its planned roles", lines=lines, is_deferred=not _has_old_data(made))
+    ending = summary.Ending("quorum", done="in its planned roles", lines=lines, is_deferred=True)
     return summary.finish(task, ending).to_result()
 
 
@@ -364,15 +358,23 @@ def count_own_events(task: Task) -> None:
     if task.host in (*made.returning, *made.returned):
         is_aside = task.host in made.returned or not _only_previews(task, made)
         task.shows_progress = True
-        own = task.call(logs.compare, node_logs.locate(task).db, made.kept, is_aside=is_aside)
+        try:
+            own = task.call(logs.compare, node_logs.locate(task).db, made.kept, is_aside=is_aside)
+        except Exception:
+            _show_summary(task, [])  # the roles have changed, and the run ends here
+            raise
         notes.keep(OWN_EVENTS.of(task.host), own)
 
 
 def report_own_events(task: Task) -> None:
     """Print how many events only the old site has."""
+    _show(_describe_own_events(task))
+
+
+def _describe_own_events(task: Task) -> list[str]:
     found = {host: notes.recall(OWN_EVENTS.of(host)) for host in task.variables["ansible_play_hosts"]}
     voters = {name.partition("/")[0] for name in list_voting_nodes(task.plan)} - set(notes.need(DECISION).returning)
-    _show(messages.format_own_events({host: own for host, own in found.items() if own}, voters))
+    return messages.format_own_events({host: own for host, own in found.items() if own}, voters)
 
 
 def _show(lines: t.Iterable[str]) -> None:

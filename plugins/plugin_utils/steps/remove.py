@@ -64,6 +64,9 @@ def data(task: Task, *, only_check: bool) -> StepResult:
 
 def show(task: Task) -> None:
     """Say on which hosts the cluster was removed, and what stays."""
+    if unmanaged.is_planned(task):
+        _show_unmanaged(task)
+        return
     if _is_confirmed(task):
         lines = report.format_outcome(task, "removed, with its data,")
     else:
@@ -83,7 +86,7 @@ def check_unmanaged(task: Task) -> None:
         raise TaskFailure.of([], f"Nothing was changed. {reason}. Leave out {_OPTION}.")
 
 
-def show_unmanaged(task: Task) -> None:
+def _show_unmanaged(task: Task) -> None:
     """Say what stays of a node that somebody else runs."""
     done = f"the jobs {'would be' if task.is_dry_run else 'are'} removed"
     report.tell(task, lines=[f"{task.plan['cluster_name']}: {done}. The node, its data and its backups stay."])

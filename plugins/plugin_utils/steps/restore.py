@@ -120,12 +120,6 @@ def _warn(task: Task, _run: RestoreRun) -> None:
     backlogs.warn_of_restore(task)
 
 
-def _conclude(task: Task, run: RestoreRun) -> None:
-    """Say on which hosts a real run would restore the data."""
-    hosts = run.request.hosts
-    report.end_dry_run(task, format_play_outcome(run.cluster, "restored", hosts, hosts, check=True), hosts)
-
-
 def _relay(task: Task, run: RestoreRun) -> None:
     with notes.lock_note("restore relay"):  # each host adds what the others did not have
         restore_host.coordinate(task, run, "relay")
@@ -135,7 +129,6 @@ _OWN_STEPS: dict[str, t.Callable[[Task, RestoreRun], StepResult | None]] = {
     "describe_outside": _describe_outside,
     "warn": _warn,
     "try_stop": restore_services.try_stop,
-    "conclude": _conclude,
     "relay": _relay,
     "relay_outside": _relay_outside,
     "retry_stop": restore_services.retry_stop,
@@ -184,7 +177,10 @@ def wait(task: Task) -> StepResult:
 
 @restore_host.tell_undo_on_failure()
 def finish(task: Task) -> StepResult:
-    """Record the end of the restore, and remove what only it has needed."""
+    """Record the end of the restore, and remove what only it has needed.
+
+    Until then, the same command finishes the restore. Afterwards, that command is refused.
+    """
     run = restore_host.open_run(task)
     has_finished = restore_host.coordinate(task, run, "finish")
     return {"changed": restore_host.coordinate(task, run, "tidy") or has_finished}
@@ -192,8 +188,12 @@ def finish(task: Task) -> StepResult:
 
 @restore_host.tell_undo_on_failure()
 def summarize(task: Task) -> None:
-    """Show the cluster, what was restored, and then the advice."""
+    """Show the cluster, what was restored, and then the advice. A dry run says on which hosts it would restore."""
     run = restore_host.open_run(task)
+    if task.is_dry_run:
+        hosts = run.request.hosts
+        report.end_dry_run(task, format_play_outcome(run.cluster, "restored", hosts, hosts, check=True), hosts)
+        return
     with restore_host.report_failures():
         lines = [] if run.request.other_hosts else restore_host.make_coordinator(task, run).summarize()
     summary.show(task, lines=lines)

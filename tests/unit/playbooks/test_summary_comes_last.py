@@ -11,35 +11,19 @@ SUMMARIES = {
     *("summary.end", "summary.show", "report.outcome", "report.tell", "restore.summarize", "scale.finish"),
     *(f"{file}.conclude" for file in ("apply", "backups", "deploy_services", "drift", "leader", "move", "patch")),
     *(f"{file}.conclude" for file in ("renewal", "repair", "restart", "start", "users")),
-    "promote.show_result",
-    *(f"{file}.show" for file in ("definitions", "live_check", "remove", "status")),
+    *("clone.summarize", "promote.show_result"),
+    *(f"{file}.show" for file in ("definitions", "live_check", "remove", "rotate", "status")),
     *("adopt.report", "backup_export.write", "backup_import.import_copy", "certificates.show_table", "render.tell"),
     *("replay.run", "support.show_bundle", "support.show_logs", "upgrade_plan.explain", "verify.report"),
 }
 # The parts of other playbooks, and those in which a host reports its own work.
 WITHOUT_SUMMARY = {"check_group", "take_turns", "backup", "backup_verify", "clean_logs", "inspect", "scavenge"}
-# Some runs of these end with other lines of Ansible.
-ENDS_EARLY = {
-    "clone": "the heading of the task that ends a dry run",
-    "restore": "the heading of the task that ends a dry run",
-    "remove": "the heading of the task that leaves an unmanaged node to its owner",
-    "rotate_secrets": "the skipped tasks of a run that replaces nothing",
-}
-
-
-def find_fault(playbook: str) -> str:
-    tasks = [task for task in list_tasks(playbook) if task.path.stem != "check_group"]
-    last = tasks[-1]
-    if last.args.get("run") not in SUMMARIES:
-        return f"the last task prints no summary: {last}"
-    if last.when or not last.get("run_once"):
-        return f"the last task does not run exactly once: {last}"
-    if any(task.module == "meta" and task.args["file"] == "end_play" for task in tasks):
-        return "a play can end before its last task"
-    return ""
 
 
 @pytest.mark.parametrize("playbook", sorted({path.stem for path in PLAYBOOKS} - WITHOUT_SUMMARY))
 def test_every_run_ends_with_its_summary(playbook: str) -> None:
-    fault = find_fault(playbook)
-    assert bool(fault) is (playbook in ENDS_EARLY), fault
+    tasks = [task for task in list_tasks(playbook) if task.path.stem != "check_group"]
+    last = tasks[-1]
+    assert last.args.get("run") in SUMMARIES, f"the last task prints no summary: {last}"
+    assert (last.when, last.get("run_once")) == ([], True), f"the last task does not run exactly once: {last}"
+    assert [task for task in tasks if task.module == "meta" and task.args["file"] == "end_play"] == []

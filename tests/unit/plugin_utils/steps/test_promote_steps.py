@@ -603,8 +603,18 @@ def test_the_events_of_the_old_site_are_reported(promotion: Promotion, is_confir
     for variables in ({}, ON_ES1):
         promotion.do(promote.count_own_events, variables=variables)
     promotion.called.assert_called_once_with(logs.compare, mock.ANY, mock.ANY, is_aside=is_confirmed)
-    promotion.do(promote.show_result)
-    assert promotion.shown[-1] == "The old site has no event that the cluster lacks"
+    with mock.patch.object(summary, "show") as show:
+        promotion.do(promote.show_result if is_confirmed else promote.report_own_events)
+    said = show.call_args.kwargs["lines"] if is_confirmed else promotion.shown[-1:]
+    assert said == ["The old site has no event that the cluster lacks"]
+
+
+def test_a_count_that_fails_does_not_hide_the_summary(promotion: Promotion) -> None:
+    promotion.deploy([stop(TWO_SITES[0]), *NEW_SITE]).run(variables=CONFIRMED)
+    promotion.called.side_effect = TaskFailure("unreadable")
+    with mock.patch.object(summary, "show") as show, pytest.raises(TaskFailure, match="unreadable"):
+        promotion.do(promote.count_own_events, variables=ON_ES1)
+    show.assert_called_once()
 
 
 def test_a_leader_is_named_by_its_host_and_only_from_the_nodes_own_answer() -> None:

@@ -173,15 +173,18 @@ def test_the_play_learns_what_the_start_has_done() -> None:
 
 @pytest.mark.parametrize("given", [{}, CLONE])
 def test_a_dry_run_does_not_claim_to_have_restored_anything(given: Result, capsys: pytest.CaptureFixture[str]) -> None:
-    Cluster(RestorePlan("H"), check=True, **given).run(only_plans=True)
-    assert ("would" in capsys.readouterr().out) == (not given)
+    cluster = Cluster(RestorePlan("H"), check=True, ansible_play_hosts=HOSTS, **given)
+    cluster.run(only_plans=True)
+    assert not capsys.readouterr().out
+    (clone if given else restore).summarize(cluster.make_task())
+    assert "orders: would be" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize("playbook", ["restore", "clone"])
-def test_a_dry_run_ends_before_the_exchange(playbook: str) -> None:
+def test_a_dry_run_leaves_out_the_exchange_and_all_work_after_it(playbook: str) -> None:
     tasks = list_tasks(playbook)
-    end = next(task for task in tasks if task.module == "meta" and task.when == ["ansible_check_mode"])
-    assert tasks.index(end) < min(tasks.index(it) for it in tasks if it.vars.get("job_decides") == "restore.exchange")
+    first = min(tasks.index(it) for it in tasks if it.vars.get("job_decides") == "restore.exchange")
+    assert [task for task in tasks[first:] if "not ansible_check_mode" not in task.when] == tasks[-1:]
 
 
 @pytest.mark.parametrize(

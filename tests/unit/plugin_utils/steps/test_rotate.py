@@ -145,6 +145,7 @@ def run(site: Site, task: t.Any) -> str:
     if course["sets_early"]:
         rotate.set_passwords(task)
     rotate.finish(task, has_restarted=course["restarts"])
+    rotate.show(task)
     return "\n".join(site.lines)
 
 
@@ -175,7 +176,8 @@ def test_a_rotation_replaces_the_administrators_and_the_ca_but_no_application(si
 def test_a_dry_run_stores_nothing(site: Site) -> None:
     site.keep(add_authority())
     assert not rotate.begin(make(check=True))["goes_on"]
-    assert site.kept == add_authority()
+    assert (site.kept, site.lines) == (add_authority(), [])
+    rotate.show(make(check=True))
     assert "would be replaced: the passwords of the administrators, the CA and the nodes' keys" in site.lines[0]
 
 

@@ -212,6 +212,7 @@ def test_a_deferred_summary_comes_last_with_the_result_before_the_advice(ended, 
     steps.run_step("summary.show", describe(hostvars, {}), lines=["Last restored event: 0@a"])
     last = ["orders: restored on host1, host2, host3", "Last restored event: 0@a", "To undo it: ..."]
     assert [text for text, _colour in shown[-3:]] == last
+    assert steps.run_step("summary.show", describe(hostvars, {}))["skipped"]
 
 
 def test_a_failure_is_not_deferred(ended):

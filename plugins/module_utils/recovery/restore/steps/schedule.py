@@ -57,7 +57,6 @@ PREPARE = (
         "Check that the services could be stopped",
         lambda run: run.plan.must_replace and not run.request.prepares_clone,
     ),
-    Step("conclude", "End the dry run", lambda run: run.request.is_dry_run and not run.request.clone_of, Where.FIRST),
     Step(
         "stage",
         "Stage the new files while the nodes run",
