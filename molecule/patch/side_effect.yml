@@ -58,7 +58,7 @@
       ansible.builtin.command: "{{ patch_play }}"
       changed_when: true
       register: patch_done
-      failed_when: patch_done.rc != 0 or patch_done.stdout_lines | reject('match', 'node./database (is|has) ') | length > 140 # without lines of progress
+      failed_when: patch_done.rc != 0 or patch_done.stdout_lines | reject('match', 'node./database (is|has) ') | length > 135 # without lines of progress
 
     - name: All have the updates but not the database's, and those that had to have rebooted
       ansible.builtin.shell: "{{ patch_see }}"

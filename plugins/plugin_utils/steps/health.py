@@ -100,7 +100,7 @@ def examine(
     admin = Admin(context, login.user, login.password if context else "")
     # Without quorum every busy projection looks stalled, and one that is aborted could not be enabled again.
     enable = list(enable) if gossip["has_quorum"] and not task.is_dry_run else []
-    after_start = not is_status and bool(get_registered(task.variables).get("changed"))
+    after_start = not (is_status or task.is_dry_run) and bool(get_registered(task.variables).get("changed"))
     watch = Watch(_read_watch_time(task), is_status, recall(task).consuming, after_start)
     licensed = _select_licensed(task, gossip, is_status=is_status)
     ask = None if context else functools.partial(_ask_own_host, task, enable, watch)

@@ -31,6 +31,12 @@ _REBOOT_S, _WINDOWS_REBOOT_S = 600, 1800  # Windows installs a part of the updat
 _LAST_SEEN = Notes[t.Optional[HostUpdates]]("updates", lasts_for_playbook=True)  # None after a reboot
 
 
+def begin(task: Task) -> StepResult:
+    """Start what an interrupted run has left stopped: without it, no other host can stop. Then do as ``plan``."""
+    started = {} if service.is_hung(task) else service.bring(task)
+    return {**started, **service_calls.combine([started, plan(task)])}
+
+
 def plan(task: Task) -> StepResult:
     """Give this host a turn if it has updates or must reboot. With the operator's own updates, every host has one."""
     found = _update(task, check=True)

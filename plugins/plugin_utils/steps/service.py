@@ -61,11 +61,6 @@ def read_intent(task: Task) -> Intent:
     return service_calls.add_hold(intent, read("hold", ""))
 
 
-def revive(task: Task) -> StepResult:
-    """Start what an interrupted run has left stopped: without it, no other host can be stopped."""
-    return {"skipped": True} if is_hung(task) else bring(task)
-
-
 def is_hung(task: Task) -> bool:
     """Tell whether preflight has found this host's node hung, so that a start would wait in vain for its answer."""
     return findings.recall_verdict(task.plan).absent.get(task.host) == waits.Absence.HUNG

@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.service import 
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import hooks, patch
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import patches as windows
 from tests.doubles.gossip.clusters import make_plan
-from tests.doubles.steps import make_task
+from tests.doubles.steps import make_task, note_absent
 
 PLAN = make_plan()
 OWN = {"patch": ["own.yml"]}
@@ -70,6 +70,16 @@ def test_a_host_without_updates_has_a_turn_only_for_a_reboot_or_the_operators_ta
     system.find_updates.return_value, system.find_reboot_reasons.return_value = Updates([]), reboot
     assert not patch.plan(make(eventstore_turn=turn))
     assert (list_changes(system), bool(schedule.list_waiting(["es1"]))) == ("", has_turn)
+
+
+@pytest.mark.parametrize(("absence", "states"), [("hung", []), ("down", ["started"])])
+def test_a_stopped_node_is_started_before_the_turns_but_no_hung_one(
+    system: mock.Mock, absence: str, states: list[str]
+) -> None:
+    note_absent(PLAN, {"es1": absence})
+    assert patch.begin(make())["changed"] is bool(states)
+    assert [call.args[1]["state"] for call in system.run_step.call_args_list] == states
+    assert schedule.list_waiting(["es1"]) == ["es1"]
 
 
 def test_the_stop_holds_the_nodes_and_needs_all_others(system: mock.Mock) -> None:

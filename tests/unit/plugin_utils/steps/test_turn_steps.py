@@ -17,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.service import 
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.schedule import Turn
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import backlogs, hooks, service, summary, turn
 from tests.doubles.gossip.clusters import make_plan
-from tests.doubles.steps import make_task, note_absent
+from tests.doubles.steps import make_task
 
 PLAN, HOSTS = make_plan(), ["es1", "es2", "es3"]
 DRAIN = {"ansible_failed_task": {"name": "Drain"}, "ansible_failed_result": {"failed": True, "msg": "no balancer"}}
@@ -104,15 +104,6 @@ def test_only_a_turn_before_another_one_shortens_its_wait() -> None:
 def test_written_files_let_a_start_change_the_whole_unit() -> None:
     assert service.read_intent(make()).redefine == []
     assert service.read_intent(make(services_is_written=True)).redefine == ["all"]
-
-
-def test_a_hung_node_is_not_started(run_step: mock.Mock) -> None:
-    note_absent(PLAN, {"es1": "hung"})
-    service.revive(make())
-    assert not run_step.called
-    note_absent(PLAN, {"es1": "down"})
-    service.revive(make())
-    assert run_step.call_args.args[1]["state"] == "started"
 
 
 def test_a_host_has_rejoined_only_when_the_cluster_is_stable(run_step: mock.Mock) -> None:
