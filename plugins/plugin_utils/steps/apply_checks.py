@@ -10,7 +10,8 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
-from ...module_utils.common.errors import FormatError, Playbook, Problem, Remedy, join_list
+from ...module_utils.cluster.gossip.rules_membership import UNEXPECTED_MEMBER
+from ...module_utils.common.errors import SEE_STATUS, FormatError, Playbook, Problem, Remedy, join_list
 from ...module_utils.common.playbooks.options import OPTIONS
 from ...module_utils.common.playbooks.table import PLAYBOOKS
 from ...module_utils.database.identity import index_seen_nodes
@@ -38,6 +39,9 @@ if t.TYPE_CHECKING:
 
 CODE = "needs-operator"
 _APPLY = "apply"
+_TO_REMOVE_HOSTS = Remedy(
+    "To remove hosts, keep them in the inventory with eventstore_leaving: true, and run", Playbook(Part.SCALE.value)
+)
 
 
 class First(t.NamedTuple):
@@ -104,9 +108,16 @@ def choose_first(task: Task, looks: HostStates, upgrade_notes: t.Sequence[str]) 
         first = _check_growth(task, looks, other_sizes)
     else:
         first = _check_site(task, looks)
-    if problems := requirements.list_pending_changes(plan, _APPLY, looks):
-        raise TaskFailure.of(problems)
+    _refuse_pending_changes(task, looks)
+    # Playbook site would make its changes, and then wait in vain for a healthy cluster.
+    if strangers := [problem for problem in first.gossip["problems"] if problem["code"] == UNEXPECTED_MEMBER]:
+        refuse("; ".join(problem["text"] for problem in strangers), _TO_REMOVE_HOSTS, SEE_STATUS)
     return first
+
+
+def _refuse_pending_changes(task: Task, looks: HostStates) -> None:
+    if problems := requirements.list_pending_changes(task.plan, _APPLY, looks):
+        raise TaskFailure.of(problems)
 
 
 def _list_versions(looks: HostStates) -> set[str]:
@@ -188,11 +199,12 @@ def _check_growth(task: Task, looks: HostStates, other_sizes: t.Collection[int])
     plan, to_scale = task.plan, Remedy("To do that", Playbook(Part.SCALE.value))
     size, planned = min(other_sizes), plan["cluster_size"]
     if max(other_sizes) > planned:
-        refuse(f"the cluster would shrink from {max(other_sizes)} nodes to {planned}", to_scale)
+        refuse(f"the cluster would shrink from {max(other_sizes)} nodes to {planned}", _TO_REMOVE_HOSTS)
     if size == 1:
         refuse(f"no client can write while the single node becomes a cluster of {planned}", to_scale)
     if leaving := [host for host, machine in plan["hosts"].items() if machine["leaving"]]:
         refuse(f"{', '.join(leaving)} would leave the cluster", to_scale)
+    _refuse_pending_changes(task, looks)  # at another port, or with other TLS, the nodes would seem to be down
     _check_later_site(task)
     gossip = scale.ask_nodes(task, await_election=True)
     step = scale_choice.choose(gossip, plan, looks, {}, scale_choice.Typed())

@@ -16,6 +16,8 @@ if t.TYPE_CHECKING:
     from ...common.endpoint import Endpoint
     from .view import ClusterView, ServerView, View
 
+UNEXPECTED_MEMBER = "unexpected-member"
+
 
 class _DeadManager(t.NamedTuple):
     """The text of the problem about a dead manager, and the database node that runs without it."""
@@ -237,7 +239,7 @@ def check_unexpected_member(cluster: ClusterView) -> Findings:
             )
         elif node.is_alive:
             yield Problem(
-                "unexpected-member",
+                UNEXPECTED_MEMBER,
                 f"{node.label} is a member ({describe_liveness(node)}), but no given endpoint has this address",
                 "If its host was replaced, switch that off. Add it to endpoints if it belongs to the cluster. "
                 "Otherwise, two clusters share a seed or a DNS name: "

@@ -227,6 +227,29 @@ def test_unfinished_work_is_refused(cluster: Cluster, state: t.Any, code: str) -
     assert f"- {code}: es2/database" in cluster.refuse()
 
 
+def test_another_port_together_with_more_hosts_is_refused_before_the_nodes_are_asked_there(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(apply_checks.requirements, "list_pending_changes", LIST_PENDING_CHANGES)
+    monkeypatch.setattr(apply_checks.scale, "ask_nodes", mock.Mock(side_effect=ServiceError("no node answers")))
+    for host, machine in cluster.on().plan["hosts"].items():
+        (node,) = machine["nodes"]
+        deployed = describe_planned(
+            "database", node["name"], {**node, "options": node["options"] | {"NodePort": 1}}, OLD
+        )
+        cluster.looks[host]["deployed"] = {"nodes": [deployed], "managers": []}
+    cluster.looks |= {host: {"nodes": [], "deployed": {"nodes": [], "managers": []}} for host in ("es4", "es5")}
+    assert "several changes: make one at a time" in cluster.refuse()
+
+
+def test_a_replica_that_runs_but_has_left_the_inventory_is_refused(cluster: Cluster) -> None:
+    stranger = Problem("unexpected-member", "10.0.0.4:2113 is a member", "").facts()
+    cluster.verdict = findings.Verdict({**GOSSIP, "problems": [stranger]})
+    refusal = cluster.refuse()
+    assert "10.0.0.4:2113" in refusal
+    assert "eventstore_leaving: true" in refusal
+
+
 @pytest.mark.parametrize("check", [True, False])
 @pytest.mark.parametrize(
     ("former", "playbook"), [({"Db": "/former"}, "move_data"), ({"ReplicationPort": 1999}, "stop")]
