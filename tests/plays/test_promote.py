@@ -86,7 +86,9 @@ def test_a_replica_takes_over_and_the_old_site_returns_with_its_own_event_counte
         events = stored(f"{NET}.1{number}:2114")
         assert [event in events for event in (*kept, only_old)] == [True, True, True, False]
 
-    assert "Only the old site has 1 event in 1 stream" in returned.stdout
+    summary = returned.stdout.rpartition("TASK [")[2]
+    assert "in its planned roles" in summary
+    assert "Only the old site has 1 event in 1 stream" in summary
     (export,) = (
         advice.commands[0] for advice in read_advice(returned.stdout) if advice.commands[0].playbook == "inspect"
     )

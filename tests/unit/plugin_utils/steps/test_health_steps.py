@@ -3,8 +3,15 @@
 
 from __future__ import annotations
 
+from unittest import mock
+
+import pytest
+
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan as make_plan
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import health
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps.health import _find_machine_problems
+from tests.doubles.gossip.answers import REFUSED, judge, node
+from tests.doubles.steps import make_task
 
 PLAN = {
     "cluster_name": "c",
@@ -73,3 +80,15 @@ def test_a_deleted_log_is_a_problem_of_the_health_and_its_command_names_the_mach
 
 def test_an_unfinished_restore_on_any_node_explains_two_databases():
     assert "two-databases" not in report("", b={"database": "other", "restore": "b@1"})
+
+
+@pytest.mark.parametrize("check", [True, False])
+def test_only_a_real_start_excuses_a_slow_projection(monkeypatch, check):
+    check_health = mock.Mock(return_value=health.Health())
+    monkeypatch.setattr(health, "check_health", check_health)
+    monkeypatch.setattr(health, "review_sites", lambda facts, *_hosts: facts)
+    plan = {**PLAN, "endpoints": ["10.0.0.1:2113"], "tls": None}
+    known = {"hostvars": {host: {} for host in "abc"}, "services_results": {"changed": True}}
+    task = make_task({"preflight_plan": plan, "eventstore_admin_password": "secret", **known}, check=check)
+    health.examine(task, judge(node(1, REFUSED), size=1), [])
+    assert check_health.call_args.kwargs["watch"].after_start is not check
