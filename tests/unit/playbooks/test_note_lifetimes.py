@@ -25,7 +25,7 @@ OF_SITE = {"repository.LINES", "site_look._PROTECTION"}
 CONTINUED = {
     *("clone_steps._FIRST_PLAN", "run._STAGED_CLONE", "renewal._INSTALLED", "scavenge._HAS_POINT"),
     *("scavenge._IS_STOPPED", "repository._PROGRAMS", "server_archive._READ"),
-    *("filter_signs._WAS_USED", "renewal._CHANGED", "summary._DEFERRED"),
+    *("filter_signs._WAS_USED", "renewal._CHANGED", "rotate._OUTCOME", "summary._DEFERRED"),
     *("site_look._CERTIFICATE", "site_look._PROTECTION"),  # site takes over the inspection of playbook apply
 }
 
