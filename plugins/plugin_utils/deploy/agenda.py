@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 
 from ...module_utils.deploy.reports import summary
 from ...module_utils.deploy.reports.result import Due
+from ..common import ansible_internals
 from ..common.remote import notes
 from ..service import service_calls
 
@@ -37,6 +38,7 @@ class Part(enum.Enum):
 class Agenda:
     """``due``: why each part runs. ``released``: those that may run, or have. The rest is from their summaries."""
 
+    play: str = field(default_factory=ansible_internals.identify_play)  # that which has inspected the hosts
     due: dict[Part, Due] = field(default_factory=dict)
     released: list[Part] = field(default_factory=list)
     has_hooks_left: bool = False  # of an earlier run, which playbook rolling_restart finishes

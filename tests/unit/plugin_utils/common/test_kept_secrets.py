@@ -291,6 +291,19 @@ def test_up_to_5_the_data_disk_outlives_the_root_disks(hosts: Hosts, version: st
     assert hosts.list_passwords() == hosts.list_passwords("data") == [spare, "", ""]
 
 
+@pytest.mark.parametrize(("unchanged_since", "is_written"), [("first", False), ("second", True)])
+def test_a_later_play_writes_the_file_again_unless_no_host_has_changed_since_it_was_read(
+    hosts: Hosts, monkeypatch: pytest.MonkeyPatch, unchanged_since: str, is_written: bool
+) -> None:
+    hosts.put(a=OLD, b=OLD, c=OLD)
+    monkeypatch.setattr(kept_secrets.ansible_internals, "identify_play", lambda: "first")
+    action = hosts.begin()
+    monkeypatch.setattr(kept_secrets.ansible_internals, "identify_play", lambda: "third")
+    (hosts.root / "a/etc" / FILE).unlink()
+    kept_secrets.carry_over(action, unchanged_since)
+    assert kept_secrets.store(action) is is_written
+
+
 def test_another_directory_leaves_no_copy_behind_and_neither_does_the_way_back(hosts: Hosts) -> None:
     hosts.put("former", a=OLD)
     for before, after in (("former", "etc"), ("etc", "former")):
