@@ -638,6 +638,7 @@ class WindowsService:
             if staged:
                 self._registration.set_launch(old._replace(line=line))
                 rebuild.put_back()
+                indexes.put_back()
             self._start(files, old._replace(line=line))
             permitted.wait_until_back(self._explain_exit, self._watch_work())
 

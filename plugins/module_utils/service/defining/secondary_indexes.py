@@ -113,10 +113,14 @@ class SecondaryIndexes:
         """Prepare the stopped nodes for ``start`` again. If ``end`` has failed before it touched the file, it stays."""
         for directory in self._directories:
             before = self._before_start.get(directory.path)
+            if directory.path not in self._of_start and before is not None and directory.list_files() != before:
+                self._set_aside(directory, self._start)
+
+    def put_back(self) -> None:
+        """Finish ``back`` once ``start`` is installed again, because ``end`` may exit if it finds the file of that."""
+        for directory in self._directories:
             if renamed := self._of_start.pop(directory.path, None):
                 self._put_back(directory, renamed)
-            elif before is not None and directory.list_files() != before:
-                self._set_aside(directory, self._start)
 
     def _set_aside(self, directory: Directory, version: str) -> _Renamed:
         renamed = _rename_files_in_use(directory)

@@ -282,6 +282,7 @@ class Upgrade(Change):
             if mark and mark.version == self._end:
                 history_marker.record(node.config, node.db, mark._replace(version=self._start))
         self._rebuild.put_back()
+        self._indexes.put_back()
 
     def verify(self) -> None:
         """Check that each node answers in the new version: an archive can have another, and a manager answers alone.

@@ -105,6 +105,18 @@ def test_a_way_back_that_fails_late_sets_aside_the_file_that_it_has_begun(tmp_pa
     assert read(tmp_path) == MIGRATED | {"kurrent.ddb~~": "created"}
 
 
+def test_the_file_stays_aside_for_as_long_as_the_older_series_is_installed(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """After a rollback that has failed or was killed, that series starts again, and would exit with the newer file."""
+    fill(tmp_path, MIGRATED)
+    monkeypatch.setattr(StagedFiles, "back", Mock(side_effect=ServiceError("no space left")))
+    with pytest.raises(ServiceError, match="does not come back") as failure:
+        change(tmp_path, V261, V260, fails="late")
+    assert read(tmp_path) == ASIDE | {"kurrent.ddb": "created"}
+    assert "was set aside as kurrent.ddb~" in str(failure.value)
+
+
 def test_a_version_without_the_file_does_not_get_an_inherited_one_back(tmp_path: Path) -> None:
     fill(tmp_path, MIGRATED)
     with pytest.raises(ServiceError, match=r"runs again\. kurrent.ddb in .* as kurrent.ddb~"):
