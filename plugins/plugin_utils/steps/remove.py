@@ -12,6 +12,7 @@ from ...module_utils.config.state_types import get_host_state
 from ...module_utils.database import gate
 from ...module_utils.recovery import remove_data
 from ...module_utils.recovery.jobs.settings import locate_program
+from ..common import kept_secrets
 from ..common.action import TaskFailure
 from ..common.playbook_options import read_given
 from ..deploy import unmanaged
@@ -56,9 +57,10 @@ def data(task: Task, *, only_check: bool) -> StepResult:
             "again, or exclude these hosts with --limit."
         )
     nodes = {node["config"]: node["data"] for node in task.host_plan["nodes"] if node["data"]}
-    done = _remove(
-        task, [path for paths in nodes.values() for path in paths], nodes, check=only_check or task.is_dry_run
-    )
+    check = only_check or task.is_dry_run
+    done = _remove(task, [path for paths in nodes.values() for path in paths], nodes, check=check)
+    if not check:
+        kept_secrets.note_removal(task)
     return {"records": []} if only_check else {**done, "records": _list_records(task)}
 
 

@@ -29,6 +29,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.secrets_
     Query,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.config import certificates
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.steps import remove
 
 STORED = Path(__file__).parents[2] / "promises/stored"
 OURS, OTHER = (Answer(FOUND, Secrets("admin", word).format()) for word in ("ours", "other"))
@@ -244,6 +245,30 @@ def test_a_deployment_writes_the_file_once_on_each_host(
     for action.host in "bcaabc":
         kept_secrets.store(action)
     assert (call.call_count, hosts.list_passwords()) == (writes, ["" if is_dry_run else "old"] * 3)
+
+
+@pytest.mark.parametrize("is_new", [True, False])
+def test_a_deployment_after_a_removal_in_the_same_play_stores_the_secrets_again(
+    hosts: Hosts, monkeypatch: pytest.MonkeyPatch, is_new: bool
+) -> None:
+    """Otherwise the new cluster would get a password that no host keeps."""
+    hosts.put(**{} if is_new else dict.fromkeys("abc", OLD))
+    action = hosts.begin()
+    if is_new:
+        kept_secrets.remember(action, OLD)
+    for action.host in "abc":
+        kept_secrets.store(action)
+    monkeypatch.setattr(remove, "_is_confirmed", lambda _task: True)
+    monkeypatch.setattr(remove, "_remove", lambda *_given, **_how: {})
+    action.variables["ansible_play_hosts_all"] = list("abc")
+    for action.host in "abc":
+        action.host_plan = {**hosts.plan["hosts"][action.host], "nodes": []}
+        for record in remove.data(action, only_check=False)["records"]:
+            Path(record).unlink()
+    assert hosts.list_passwords() == [""] * 3
+    for action.host in "abc":
+        kept_secrets.store(action)
+    assert hosts.list_passwords() == ["old"] * 3
 
 
 def test_secrets_that_change_during_a_write_are_not_taken_as_stored(
