@@ -247,7 +247,7 @@ def with_a_failed_start() -> None:
 
 def with_wrong_seeds() -> None:
     """The advice of a refusal works without any variable, and the handler repairs a cluster that has no leader."""
-    cluster = Cluster("26.0.3")
+    cluster = Cluster("26.0.3", lambda *_host: {"StreamExistenceFilterSize": 0})  # status fails with that filter
     cluster.on_all(f"sed -i /GossipSeed/s/:2113/:2119/g {cluster.shape.config}; systemctl start kurrentdb")
     wait_for(lambda: "down" not in cluster.list_states(), 120)
     cluster.on_all(f"sed -i s/:2119/:2113/g {cluster.shape.config}")
