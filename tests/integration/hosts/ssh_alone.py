@@ -133,7 +133,7 @@ def a_running_cluster(company: Company) -> None:
 
 def the_sample(company: Company) -> None:
     """A new cluster from examples/production, and its operation."""
-    operate(company, company.deploy_the_sample())
+    operate(company, company.deploy_the_sample(FOR_THE_WRITER))
     require_nothing_left()
 
 
@@ -174,9 +174,6 @@ def require_nothing_left() -> None:
 
 def operate(company: Company, inventory: str) -> None:
     assert company.play(inventory, "definitions").says("The database has everything that the inventory defines")
-    company.write("production/group_vars/eventstore/writer.yml", FOR_THE_WRITER)
-    company.play(inventory, "site")
-    assert company.play(inventory, "rolling_restart").says("which can be stopped now")
     trust = trusting(HOME / "production/certificates/ca")
     with writing(trust, ADMIN_PASSWORD) as before_the_backup:
         served = ssl.get_server_certificate((ADDRESSES["es1"], 2113))
@@ -185,6 +182,7 @@ def operate(company: Company, inventory: str) -> None:
         rolled = company.play(
             inventory, "rolling_restart", "-e", "rolling_all=orders", "-e", '{"eventstore_turn": {"canary": true}}'
         )
+        assert rolled.says("which can be stopped now"), rolled.text
         assert rolled.says("the longest write outage was"), rolled.text
     with writing(trust, ADMIN_PASSWORD):
         company.play(inventory, "backup")
