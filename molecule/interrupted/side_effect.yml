@@ -18,6 +18,8 @@
       - {machine: node3, path: /opt/eventstore/es-manager.pyz}
       - {machine: node1, path: /etc/systemd/system/es-cluster1.service}
       - {machine: node2, path: /var/lib/eventstore/writer.chk}
+    # With SLICE (tests/support/slices.py), only one of them happens.
+    interrupted_slice: "{{ lookup('ansible.builtin.env', 'SLICE') }}"
   tasks:
     - name: Cut a machine off from the others, as a firewall does
       ansible.builtin.command: machine cut node3
@@ -43,7 +45,7 @@
 
     - name: Lose a machine's power
       ansible.builtin.include_tasks: interruption.yml
-      loop: "{{ interruptions }}"
+      loop: "{{ [interruptions[interrupted_slice | int % interruptions | length]] if interrupted_slice | string | length else interruptions }}"
       loop_control:
         loop_var: interruption
         label: "{{ interruption.machine }}: {{ interruption.path }}"
