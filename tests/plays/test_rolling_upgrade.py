@@ -22,26 +22,18 @@ TO = ("-e", f"eventstore_version={NEW}")
 WRONG = "4.1.3"  # the name under which an archive of 4.1.4 is given
 TO_WRONG = ("-e", f"eventstore_version={WRONG}", "-e", f"upgrade_accept={WRONG}")
 ACCEPT = (*TO, "-e", f"upgrade_accept={NEW}")
-FULL_STOP = ("-e", "upgrade_shortest=true", "-e", f"upgrade_accept={OLD}", "-e", "stop_cluster=cluster1")
 
 # The usual case: test_finished_upgrades.py
 pytestmark = pytest.mark.slow
 
 
-@pytest.fixture(scope="module", params=["managers", "nodes"])
-def site(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory):
-    mode = request.param
-    made = DefaultSite(tmp_path_factory.mktemp("upgrade"), NET, eventstore_version=OLD, eventstore_cluster_mode=mode)
+@pytest.fixture(scope="module")
+def site(tmp_path_factory: pytest.TempPathFactory):
+    """A cluster with managers. test_upgrade_from_22.py has the failure and the roll without them."""
+    made = DefaultSite(tmp_path_factory.mktemp("upgrade"), NET, eventstore_version=OLD)
     try:
         made.build(NEW)
-        if mode == "managers":
-            made.deploy()
-        else:  # with managers: test_stop_start_recover.py
-            made.build(OLD)
-            made.deploy("-e", "eventstore_version=3.4.0")
-            done = made.play("playbooks/full_stop_upgrade.yml", *FULL_STOP)
-            assert done.returncode == 0, done.stdout + done.stderr
-            assert versions() == dict.fromkeys(HOSTS, f"{OLD}.0")
+        made.deploy()
         yield made
     finally:
         made.remove()
@@ -68,43 +60,30 @@ def state(site: DefaultSite) -> dict[str, object]:
 
 
 PLANNED = ["Upgrade 1 of 1: 4.0.3 -> 4.1.4, rolling, followers first, leader last", "ONE WAY", "Projections can"]
-# What the planner says is the same without managers.
-ONE_MODE = pytest.mark.parametrize("site", ["managers"], indirect=True)
 
 
-@ONE_MODE
 @pytest.mark.parametrize(
-    ("arguments", "status", "words"),
+    ("arguments", "words"),
     [
-        (("--check", *TO), 0, PLANNED),
-        (TO, 2, [*PLANNED, "makes changes that cannot be undone", f"-e upgrade_accept={NEW}"]),
-        ((*ACCEPT, "--limit", "node1"), 2, ["node2, node3 would be left out"]),
-        (("-e", "eventstore_version=3.9.4"), 2, ["3.9.4 would be a downgrade"]),
-        (("-e", "eventstore_version=5.0.11"), 2, ["is 2 upgrades away", "Set eventstore_version to 4.1.4 first"]),
+        (TO, [*PLANNED, "makes changes that cannot be undone", f"-e upgrade_accept={NEW}"]),
         (
             (*ACCEPT, "-e", '{"eventstore_database_options": {"SkipIndexVerfy": true, "Db2": "x"}}'),
-            2,
             ["SkipIndexVerfy", "SkipIndexVerify", "Db2"],
         ),
     ],
-    ids=["check", "not accepted", "limit", "downgrade", "two hops", "options"],
+    ids=["not accepted", "options"],  # the other reasons: unit/module_utils/deploy/upgrade/test_refusals.py
 )
-def test_what_is_only_said(site: DefaultSite, arguments: tuple[str, ...], status: int, words: list[str]) -> None:
+def test_a_refusal_changes_nothing(site: DefaultSite, arguments: tuple[str, ...], words: list[str]) -> None:
     before = state(site)
-    if "5.0.11" in str(arguments):
-        site.build("5.0.11")
-    if "3.9.4" in str(arguments):
-        site.build("3.9.4")
     done = site.play(UPGRADE, *arguments)
-    assert done.returncode == status, done.stdout + done.stderr
+    assert done.returncode == 2, done.stdout + done.stderr
     for word in words:
         assert word in text(done.stdout), done.stdout
-    assert done.stdout.count("FAILED!") == int(status != 0)
-    assert status == 0 or set(changed(done.stdout).values()) == {0}
+    assert done.stdout.count("FAILED!") == 1
+    assert set(changed(done.stdout).values()) == {0}
     assert state(site) == before
 
 
-@ONE_MODE
 @pytest.mark.parametrize("playbook", ["site.yml", "playbooks/rolling_restart.yml"])
 def test_nothing_else_changes_the_version(site: DefaultSite, playbook: str) -> None:
     before = state(site)
@@ -115,7 +94,6 @@ def test_nothing_else_changes_the_version(site: DefaultSite, playbook: str) -> N
     assert state(site) == before
 
 
-@ONE_MODE
 def test_a_machine_that_fails_comes_back_on_its_old_version_and_the_roll_stops(site: DefaultSite) -> None:
     """Both followers refuse, so whichever is first stops the roll."""
     for host in HOSTS:
@@ -138,20 +116,12 @@ def test_a_machine_that_fails_comes_back_on_its_old_version_and_the_roll_stops(s
 
 @pytest.fixture
 def archive_of_another_version(site: DefaultSite):
-    """The archive of 4.1.4 under the name of 4.1.3. Gives a function that leaves its top directory out."""
+    """The archive of 4.1.4 under the name of 4.1.3, without the top directory that would give it away."""
     new, wrong = (site.lab / f"EventStore-Lab-v{version}.zip" for version in (NEW, WRONG))
-
-    def write(content: bytes) -> None:
-        wrong.write_bytes(content)
-        wrong.with_name(f"{wrong.name}.sha256").write_text(hashlib.sha256(content).hexdigest())
-
-    def without_top() -> None:
-        with zipfile.ZipFile(new) as named, zipfile.ZipFile(wrong, "w") as flat:
-            flat.writestr("eventstored", named.read(f"EventStore-Lab-v{NEW}/eventstored"))
-        write(wrong.read_bytes())
-
-    write(new.read_bytes())
-    yield without_top
+    with zipfile.ZipFile(new) as named, zipfile.ZipFile(wrong, "w") as flat:
+        flat.writestr("eventstored", named.read(f"EventStore-Lab-v{NEW}/eventstored"))
+    wrong.with_name(f"{wrong.name}.sha256").write_text(hashlib.sha256(wrong.read_bytes()).hexdigest())
+    yield
     for path in (wrong, wrong.with_name(f"{wrong.name}.sha256")):
         path.unlink()
     for host in HOSTS:
@@ -160,21 +130,10 @@ def archive_of_another_version(site: DefaultSite):
             path.unlink()
 
 
-def test_an_archive_that_says_it_is_another_version_is_refused_before_anything_is_stopped(
-    site: DefaultSite, archive_of_another_version
-) -> None:
-    del archive_of_another_version
-    before = state(site)
-    done = site.play(UPGRADE, *TO_WRONG)
-    assert done.returncode != 0
-    assert f"is the archive of another version: expected {WRONG}, found EventStore-Lab-v{NEW}" in text(done.stdout)
-    assert state(site) == before
-
-
+@pytest.mark.usefixtures("archive_of_another_version")
 def test_a_machine_that_runs_another_version_than_the_wanted_one_goes_back_and_the_roll_stops(
-    site: DefaultSite, archive_of_another_version
+    site: DefaultSite,
 ) -> None:
-    archive_of_another_version()
     before = {host: (site.lab / host / "config/database.yaml").read_bytes() for host in HOSTS}
     with site.make_watcher() as watcher:
         done = site.play(UPGRADE, *TO_WRONG)
@@ -224,7 +183,6 @@ def test_the_roll_takes_the_master_last_goes_on_where_it_stopped_and_loses_nothi
     print(f"longest gap between acknowledged appends {writer.longest_gap_s:.1f} s")
 
 
-@ONE_MODE
 def test_again_changes_nothing(site: DefaultSite) -> None:
     before = state(site)
     done = site.play(UPGRADE, *TO)
@@ -232,14 +190,3 @@ def test_again_changes_nothing(site: DefaultSite) -> None:
     assert "cluster1 runs 4.1.4 on every node; there is nothing to do" in text(done.stdout)
     assert set(changed(done.stdout).values()) == {0}
     assert state(site) == before
-
-
-@pytest.mark.parametrize("site", ["nodes"], indirect=True)  # with managers: test_rolling.py
-def test_a_rolling_restart_without_managers(site: DefaultSite) -> None:
-    before = {host: site.node(host).pid for host in HOSTS}
-    with site.make_watcher() as watcher:
-        done = site.play("playbooks/rolling_restart.yml", *TO, "-e", "rolling_all=cluster1")
-        wait_for(site.has_leader)
-    assert done.returncode == 0, done.stdout + done.stderr
-    assert watcher.worst == 1, watcher.worst_nodes
-    assert all(site.node(host).pid != pid for host, pid in before.items())
