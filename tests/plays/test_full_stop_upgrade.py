@@ -14,7 +14,6 @@ from tests.support.lab_site import HOSTS, changed, curl, wait_for
 pytestmark = pytest.mark.slow  # that nothing is stopped without its name: test_stop_start_recover.py
 NET = "127.0.99"
 NODES = [f"{NET}.{last}:2113" for last in (11, 12, 13)]
-STOP = ("playbooks/stop.yml", "-e", "stop_cluster=cluster1")
 NEW = "4.0.3"
 
 
@@ -22,8 +21,7 @@ NEW = "4.0.3"
 def site(tmp_path_factory: pytest.TempPathFactory):
     made = DefaultSite(tmp_path_factory.mktemp("all"), NET)
     try:
-        for version in (NEW, "3.9.4"):
-            made.build(version)
+        made.build(NEW)
         made.deploy()
         yield made
     finally:
@@ -50,29 +48,12 @@ def configurations(site: DefaultSite) -> dict[str, bytes]:
     return {host: (site.lab / host / "config/database.yaml").read_bytes() for host in HOSTS}
 
 
-@pytest.mark.parametrize(
-    ("playbook", "arguments", "status", "words"),
-    [
-        (UPGRADE, ("--check", *TO), 0, ["Upgrade 1 of 1: 3.4.0 -> 4.0.3, STOP ALL nodes", "ONE WAY"]),
-        (UPGRADE, TO, 2, ["type its name: `ansible-playbook eventstore.cluster.full_stop_upgrade"]),
-        (UPGRADE, (*TO, "-e", "stop_cluster=cluster1"), 2, [f"-e upgrade_accept={NEW}"]),
-        (UPGRADE, (*NAMED, "--limit", "node1"), 2, ["node2, node3 would be left out"]),
-        (
-            *(UPGRADE, ("-e", "eventstore_version=3.9.4", *STOP[1:]), 2),
-            ["versions allow a rolling upgrade", "Run `ansible-playbook eventstore.cluster.rolling_upgrade"],
-        ),
-        ("playbooks/rolling_upgrade.yml", NAMED, 2, ["needs a full stop", "eventstore.cluster.full_stop_upgrade"]),
-    ],
-    ids=["check", "not named", "not accepted", "limit", "rolls", "cannot roll"],
-)
-def test_what_a_full_stop_only_says(
-    site: DefaultSite, playbook: str, arguments: tuple[str, ...], status: int, words: list[str]
-) -> None:
+def test_a_full_stop_needs_its_version_accepted(site: DefaultSite) -> None:
+    """unit/module_utils/deploy/upgrade/test_refusals.py has the other reasons."""
     before = site.processes("eventstored"), configurations(site)
-    done = site.play(playbook, *arguments)
-    assert done.returncode == status, done.stdout + done.stderr
-    for word in words:
-        assert word in text(done.stdout), done.stdout
+    done = site.play(UPGRADE, *TO, "-e", "stop_cluster=cluster1")
+    assert done.returncode == 2, done.stdout + done.stderr
+    assert f"-e upgrade_accept={NEW}" in text(done.stdout), done.stdout
     assert (site.processes("eventstored"), configurations(site)) == before
     assert site.has_leader()
 

@@ -59,15 +59,10 @@ def test_from_5_0_with_managers_to_22_10_over_tls(site: DefaultSite) -> None:
     events = [str(uuid.uuid4()) for _number in range(20)]
     assert {site.append(NODES[0], event) for event in events} == {201}
     before = {each.pid for each in site.processes("")}
-    for arguments, said in (
-        (("--check",), "There are no managers: every node is a separate service"),
-        ((), "type its name: `ansible-playbook eventstore.cluster.full_stop_upgrade"),
-        (("-e", "stop_cluster=cluster1"), f"-e upgrade_accept={NEW}"),
-    ):
-        done = upgrade(site, *arguments)
-        assert (done.returncode == 0) == ("--check" in arguments), done.stdout + done.stderr
-        assert said in text(done.stdout), done.stdout
-        assert {each.pid for each in site.processes("")} == before
+    done = upgrade(site, "--check")
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert "There are no managers: every node is a separate service" in text(done.stdout), done.stdout
+    assert {each.pid for each in site.processes("")} == before
 
     (site.lab / "node1/data/lab-refuses").write_text(NEW)
     named = ("-e", "stop_cluster=cluster1", "-e", f"upgrade_accept={NEW}")
@@ -102,20 +97,16 @@ def test_from_5_0_with_managers_to_22_10_over_tls(site: DefaultSite) -> None:
     assert set(changed(again.stdout).values()) == {0}
 
 
-def test_tls_is_switched_off_and_on_by_a_full_stop_only(site: DefaultSite) -> None:
-    """After the upgrade above."""
-    named = ("-e", "stop_cluster=cluster1", "-e", f"upgrade_accept={NEW}")
+def test_tls_is_switched_off_by_a_full_stop_only(site: DefaultSite) -> None:
+    """After the upgrade above. test_full_stop_for_tls.py switches it on."""
     stored = over_tls(site, NODES[0], "/streams/test?from=0&count=1000")[1]
-    for tls, others in (("insecure", "with"), ("certificates", "without")):
-        before = {each.pid for each in site.processes("")}
-        refused = upgrade(site, playbook="site.yml", eventstore_tls=tls)
-        assert refused.returncode != 0
-        assert f"node1/database, node2/database, node3/database run {others} TLS" in text(refused.stdout)
-        assert "full_stop_upgrade" in refused.stdout
-        assert {each.pid for each in site.processes("")} == before
-        done = upgrade(site, *named, eventstore_tls=tls)
-        assert done.returncode == 0, done.stdout + done.stderr
-        assert not {each.pid for each in site.processes("")} & before
-        if tls == "insecure":
-            assert curl(f"http://{NODES[0]}/streams/test?from=0&count=1000") == (200, stored)
-    assert over_tls(site, NODES[0], "/streams/test?from=0&count=1000") == (200, stored)
+    before = {each.pid for each in site.processes("")}
+    refused = upgrade(site, playbook="site.yml", eventstore_tls="insecure")
+    assert refused.returncode != 0
+    assert "node1/database, node2/database, node3/database run with TLS" in text(refused.stdout)
+    assert "full_stop_upgrade" in refused.stdout
+    assert {each.pid for each in site.processes("")} == before
+    done = upgrade(site, "-e", "stop_cluster=cluster1", "-e", f"upgrade_accept={NEW}", eventstore_tls="insecure")
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert not {each.pid for each in site.processes("")} & before
+    assert curl(f"http://{NODES[0]}/streams/test?from=0&count=1000") == (200, stored)

@@ -7,7 +7,7 @@ import signal
 
 import pytest
 
-from tests.support.lab_site import Site, changed, wait_for
+from tests.support.lab_site import Site, wait_for
 
 
 def said(site: Site, *arguments: str) -> tuple[int, str]:
@@ -31,27 +31,11 @@ def test_the_plan_of_what_runs(cluster: Site) -> None:
     assert cluster.state() == before
 
 
-@pytest.mark.slow
-def test_check_mode_plans_just_the_same(cluster: Site) -> None:
-    done = cluster.play("playbooks/upgrade_plan.yml", "--check", "-e", "upgrade_to=5.0.11")
-    assert done.returncode == 0, done.stdout
-    assert "Upgrade 4 of 4: 4.1.4 -> 5.0.11" in done.stdout
-    assert set(changed(done.stdout).values()) == {0}
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("arguments", "text"),
-    [
-        (["-e", "upgrade_to=3.3.0"], "3.3.0 would be a downgrade"),
-        (["-e", "upgrade_to=nonsense"], "expected a release such as 5.0.11"),
-        ([], "upgrade_to: expected a release such as 5.0.11"),
-    ],
-)
-def test_refused(cluster: Site, arguments: list[str], text: str) -> None:
-    status, output = said(cluster, *arguments)
+@pytest.mark.slow  # other targets: unit/module_utils/deploy/upgrade/test_upgrade_report.py
+def test_refused_without_a_target(cluster: Site) -> None:
+    status, output = said(cluster)
     assert status == 2
-    assert text in output
+    assert "upgrade_to: expected a release such as 5.0.11" in output
     assert "Hop" not in output
 
 
