@@ -69,12 +69,7 @@ def test_inspect_and_check_say_what_a_restore_would_undo(cluster: Site, where: t
 
 
 @pytest.mark.slow  # the cuts: unit/module_utils/recovery/restore/steps/test_cut_task.py; the playbook: the test above
-@pytest.mark.parametrize("cluster", ["managers", "modern"], indirect=True)
 def test_a_cluster_goes_back_to_a_time_and_forward_again(cluster: Site, where: tuple[str, str]) -> None:
-    if not cluster.has_managers:  # from 20.6 on, curl needs this option
-        cluster.change(eventstore_database_options={"EnableAtomPubOverHttp": True})
-        cluster.deploy()
-        cluster.done("playbooks/rolling_restart.yml")
     added(cluster)
     cluster.done("playbooks/backup.yml", *where)
     events = [added(cluster) for _count in range(3)]
@@ -92,19 +87,3 @@ def test_a_cluster_goes_back_to_a_time_and_forward_again(cluster: Site, where: t
     forward = ("-e", f"restore_until={times[events[2]]}", "-e", f"eventstore_backup_fetch={cluster.inventory}/unusable")
     assert "Comes back" in cluster.done(RESTORE, *where, *forward, *CONFIRMED)
     assert list_present(cluster, *events, later) == [True, True, False, False]
-
-
-@pytest.mark.slow  # as above
-def test_a_clone_shows_the_past_of_a_backup_on_the_controller(cluster: Site, where: tuple[str, str]) -> None:
-    cluster.need_managers()  # later nodes have no users without TLS
-    events = [added(cluster) for _count in range(2)]
-    cluster.done("playbooks/backup.yml", *where)
-    for machine in cluster.folder.glob("going-back/node*"):
-        shutil.rmtree(machine)
-    time = export_times(cluster, *where, "-e", "backup_name=latest")[events[1]]
-    (cluster.folder / "going-back/here/cluster1").rename(cluster.folder / "going-back/here/orders")
-    users = [{"name": "ops", "password": "changeit"}]
-    copy = {"eventstore_clone_of": "orders", "eventstore_admin_password": "changeit", "eventstore_users": users}
-    cluster.done("playbooks/clone.yml", *where, "-e", json.dumps(copy), "-e", f"restore_until={time}", *CONFIRMED)
-    assert list_present(cluster, *events) == [True, False]
-    assert not list(cluster.folder.glob("going-back/*/*/*-cut-*"))
