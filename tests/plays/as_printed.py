@@ -44,8 +44,9 @@ REPOSITORY = Chapter("backup", *REPOSITORY_SECTIONS).text
 UNDO = Chapter(
     "restore", "Find out what happened", "Undo a deletion", "Look at the past in a clone", "Point-in-time restore"
 ).text
-STAGING_CERTIFICATES = "certificates/staging"
-UPGRADE = "26.1.2"
+CLONING = "Cloning a cluster for staging"
+STAGING_NODE, STAGING_PASSWORD = f"{JUMP}:2113", "secret-of-staging"
+UPGRADE = "26.1.3"
 AD_HOC_WARNINGS = ("discovered Python interpreter",)  # of the command ansible, which runs no code of the collection
 VAULT_FILE = {"ANSIBLE_VAULT_PASSWORD_FILE": "vault-password"}  # in place of -J, as the chapter on deploying advises
 
@@ -60,8 +61,8 @@ def read_repository_variables() -> dict[str, object]:
 
 def request(node: str, path: str, *arguments: str, login: str = f"admin:{PASSWORDS['admin']}") -> tuple[int, str]:
     """Return the status and the body of a node's response to curl."""
-    certificates = HOME / (STAGING_CERTIFICATES if node.startswith(JUMP) else "certificates")
-    options = ["--silent", "--location-trusted", "--cacert", certificates / "ca/ca.crt", "--user", login]
+    authority = HOME / ("staging.crt" if node == STAGING_NODE else "ca.crt")
+    options = ["--silent", "--location-trusted", "--cacert", authority, "--user", login]
     answer = run("curl", *options, "--write-out", "%{http_code}", f"https://{node}{path}", *arguments)
     return int(answer[-3:]), answer[:-3]
 
@@ -122,8 +123,6 @@ def install_collection(reader: Reader, chapter: Chapter) -> None:
 def connect(reader: Reader, chapter: Chapter, output: str) -> None:
     """Get the CA and the generated login, give an application its user, and choose the passwords of admin and ops."""
     reader.enter(chapter.take("-m fetch"), warns=AD_HOC_WARNINGS)
-    run("install", "-D", HOME / "ca.crt", HOME / "certificates/ca/ca.crt")  # where the test's client looks
-    reader.company.hand_over()
     (login,) = re.findall(r"admin:[0-9a-f]{32}", reader.enter(chapter.take("head -n 1"), warns=AD_HOC_WARNINGS))
     assert login.partition(":")[2] not in output
     assert request(NODES[0], "/users/$current", login=login)[0] == 200
@@ -187,8 +186,8 @@ def operate(reader: Reader, chapter: Chapter) -> None:
 
     reader.enter("ansible-playbook eventstore.cluster.backup -i hosts.yml")
     reader.edit("hosts.yml", "26.0.4", UPGRADE)
-    for option in ("--check", f"-e upgrade_accept={UPGRADE}"):
-        reader.enter(f"ansible-playbook eventstore.cluster.rolling_upgrade -i hosts.yml {option}")
+    reader.add_to_inventory(chapter.take("upgrade_accept:").replace("26.0.4", UPGRADE))
+    reader.enter(chapter.take(".apply "))
     for node in NODES:
         assert json.loads(request(node, "/info")[1])["dbVersion"].startswith(UPGRADE)
 
@@ -200,14 +199,13 @@ def operate(reader: Reader, chapter: Chapter) -> None:
         assert on("es1", "dpkg-query --show lab-library").split() == ["lab-library", version]
 
 
-def follow_first_chapters(venv: str) -> None:
+def follow_first_chapters(reader: Reader) -> None:
     """Install the collection, and deploy, operate and remove a cluster."""
-    reader = Reader(Company(), venv)
     chapters = [Chapter(name) for name in ("concepts", "install", "deploy", "daily-operation")]
     _concepts, requirements, deploying, operation = chapters
     offer_update()
     install_collection(reader, requirements)
-    requirements.skip("eventstore_rclone_archive", "the story 'repository' uses it")
+    requirements.skip("eventstore_rclone_archive", "the story 'restore' uses it")
 
     site = deploy(reader, deploying, is_careless=True)
     assert re.findall(r"changed=(\d+)", reader.enter(site)) == ["0"] * 3
@@ -226,23 +224,25 @@ def follow_first_chapters(venv: str) -> None:
         chapter.check_finished()
 
 
-def deploy_staging(reader: Reader) -> None:
-    """Deploy one more host as the target of a clone."""
+def deploy_staging(reader: Reader, chapter: Chapter) -> None:
+    """Deploy one more host as the target of a clone, from the present hosts.yml."""
     inventory = yaml.safe_load((HOME / "hosts.yml").read_text())
     cluster = inventory["eventstore"]
     cluster["hosts"] = {"staging1": {"ansible_host": JUMP}}
-    cluster["vars"] |= {
-        "eventstore_cluster_name": "staging",
-        "eventstore_clone_of": "orders",
-        "eventstore_certificates": STAGING_CERTIFICATES,
-        "eventstore_admin_password": "secret-of-staging",
-    }
-    add_repository(["jump"])
+    cluster["vars"] |= yaml.safe_load(chapter.take("eventstore_clone_of"))
     reader.write("staging.yml", yaml.safe_dump(inventory))
-    reader.write("orders.vault.yml", f"clone_password: {PASSWORDS['admin']}\n")
-    reader.enter("ansible-playbook eventstore.cluster.certificates -i staging.yml -e new_ca=true")
-    reader.enter(f"ansible-vault encrypt orders.vault.yml {STAGING_CERTIFICATES}/ca/ca.key")
-    reader.enter("ansible-playbook eventstore.cluster.site -i staging.yml")
+    reader.enter(chapter.take(".site "))
+
+
+def prepare_staging(reader: Reader) -> None:
+    """Follow the section on cloning until staging runs, and the vault for ``clone`` exists."""
+    passwords = {"vault_staging_admin": STAGING_PASSWORD, "vault_staging_shop": "secret-of-the-staging-shop"}
+    reader.write("host_vars/staging1/passwords.yml", yaml.safe_dump(passwords))
+    add_repository(["jump"])
+    deploy_staging(reader, Chapter("restore", CLONING))
+    reader.write("staging.crt", on("jump", "cat /etc/eventstore/certs/ca/ca.crt"))  # for the test's client
+    reader.write("typed", f"clone_password: {PASSWORDS['admin']}\n")
+    reader.enter("ansible-vault create orders.vault.yml")
 
 
 def prepare_incident(reader: Reader, commands: list[str]) -> dict[str, str]:
@@ -258,7 +258,7 @@ def prepare_incident(reader: Reader, commands: list[str]) -> dict[str, str]:
         reader.enter(command)
         commands.remove(command)
 
-    deploy_staging(reader)
+    prepare_staging(reader)
 
     times = {"14:00": read_clock()}
     append("order-17", "OrderPlaced", {})
@@ -280,17 +280,17 @@ def supply_rclone() -> dict[str, str]:
 
 def back_up(reader: Reader, chapter: Chapter) -> None:
     """Add a repository to the cluster of hosts.yml, and make the first backup. The box has no AWS, so it is WebDAV."""
-    reader.environment |= VAULT_FILE
+    chapter.skip("s3:ListBucket", "only AWS can apply this policy")
     reader.add_to_inventory(chapter.take("eventstore_backup_repository"))
     reader.add_to_inventory(chapter.take("eventstore_backup_drill_dir"))
     storage = {**serve_storage(HOME.with_name("storage")), "bearer_token": "secret-of-the-storage"}
     own = {"eventstore_backup_remotes": {"store": storage}, "vault_backup_passphrase": "secret-of-the-backups"}
     for host in (*ADDRESSES, "staging1"):  # these override the inventory's
-        reader.write(f"host_vars/{host}.yml", yaml.safe_dump(own))
+        reader.write(f"host_vars/{host}/storage.yml", yaml.safe_dump(own))
     reader.add_to_inventory(yaml.safe_dump(supply_rclone()))
     reader.enter(chapter.take(".site "))
 
-    append("order-17", "OrderPlaced", {})
+    append("order-17", "OrderShipped", {})
     reader.enter(chapter.take(".backup "))
     reader.enter(chapter.take(".backup_verify "))
     assert any(on(host, "find /srv -path '/srv/drill/*' -name 'chunk-*'") for host in ADDRESSES)
@@ -298,39 +298,25 @@ def back_up(reader: Reader, chapter: Chapter) -> None:
     assert "Last off-site copy" in reader.enter(chapter.take(".status "))
 
 
-def follow_repository_guide(venv: str) -> None:
-    """Deploy, back up to a repository, and rehearse a restore."""
-    reader, chapter = Reader(Company(), venv), Chapter("backup", *REPOSITORY_SECTIONS)
-    # The test's client needs the HTTP API. Only without pipelining are there temporary files that could stay behind.
-    own = {"eventstore_database_options": {"EnableAtomPubOverHttp": True}, "ansible_pipelining": False}
-    reader.write("group_vars/all.yml", yaml.safe_dump(own))
-    deploy(reader, Chapter("deploy"))
-    chapter.skip("s3:ListBucket", "only AWS can apply this policy")
-
+def follow_repository_guide(reader: Reader) -> None:
+    """Back up to a repository, and rehearse a restore on staging."""
+    chapter = Chapter("backup", *REPOSITORY_SECTIONS)
+    # Only without pipelining are there temporary files that could stay behind.
+    reader.write("group_vars/all.yml", "ansible_pipelining: false\n")
     back_up(reader, chapter)
     check_leftovers("/etc/eventstore/repository.json")
     found = run("grep", "-rl", "--devices=skip", "--exclude-dir=host_vars", "secret-of-", HOME).split()
     assert sorted(found) == [str(HOME / name) for name in ("typed", "vault-password")]
+    (HOME / "group_vars/all.yml").unlink()
 
-    deploy_staging(reader)
+    deploy_staging(reader, Chapter("restore", CLONING))
     reader.enter(chapter.take(".clone "))
-    assert read_types(f"{JUMP}:2113", "secret-of-staging") == {"OrderPlaced"}
+    assert read_types(STAGING_NODE, STAGING_PASSWORD) == {"OrderPlaced", "OrderShipped"}
     chapter.check_finished()
 
 
-def migrate_and_back_up(venv: str) -> None:
-    """Follow the chapter on migrating, and then the one on the repository, to which it leads."""
-    reader = Reader(Company(), venv)
-    follow_migration_guide(reader)
-    back_up(reader, Chapter("backup", *REPOSITORY_SECTIONS))
-
-
-def follow_undo_guide(venv: str) -> None:
-    """Deploy, make a mistake, and undo it in each way."""
-    reader = Reader(Company(), venv)
-    deploy(reader, Chapter("deploy"))
-
-    reader.environment |= VAULT_FILE
+def follow_undo_guide(reader: Reader) -> None:
+    """Make a mistake, and undo it in each way."""
     commands = read_commands(UNDO)
     times = prepare_incident(reader, commands)
     commands = [re.sub(r"2026-12-18T(\d\d:\d\d)(:00)?Z", lambda found: times[found[1]], each) for each in commands]
@@ -348,16 +334,18 @@ def follow_undo_guide(venv: str) -> None:
 
     assert "$tb" in (HOME / "metadata.jsonl").read_text()
     assert [read_types(node) for node in NODES] == [{"OrderPlaced"}] * 3
-    assert read_types(f"{JUMP}:2113", "secret-of-staging") == {"OrderPlaced"}
-    check_leftovers()
+    assert read_types(STAGING_NODE, STAGING_PASSWORD) == {"OrderPlaced"}
 
 
-STORIES = {
-    "undo": follow_undo_guide,
-    "repository": follow_repository_guide,
-    "deployment": follow_first_chapters,
-    "migration": migrate_and_back_up,
-}
+def follow_restore_guides(reader: Reader) -> None:
+    """Deploy, undo a mistake without a repository, and then set one up."""
+    deploy(reader, Chapter("deploy"))
+    reader.environment |= VAULT_FILE
+    follow_undo_guide(reader)
+    follow_repository_guide(reader)
+
+
+STORIES = {"deployment": follow_first_chapters, "restore": follow_restore_guides, "migration": follow_migration_guide}
 
 if __name__ == "__main__":
-    STORIES[sys.argv[1]](sys.argv[2] if len(sys.argv) > 2 else "/run/ansible")
+    STORIES[sys.argv[1]](Reader(Company(), sys.argv[2] if len(sys.argv) > 2 else "/run/ansible"))

@@ -84,7 +84,7 @@ def test_a_story_finds_each_kind_of_warning() -> None:
 @pytest.mark.slow  # minutes each; the first test and test_first_deployment.py are the fast ones
 @pytest.mark.parametrize("story", STORIES)
 def test_the_commands_work_as_printed(story: str) -> None:
-    if story in ("repository", "migration") and not shutil.which("rclone"):
+    if story == "restore" and not shutil.which("rclone"):
         pytest.skip("needs rclone")
     status = in_a_box("-m", "tests.plays.as_printed", story)
     if status == 77:
