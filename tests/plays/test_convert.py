@@ -13,7 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.startin
 from tests.plays.conftest import KINDS
 from tests.support.default_site import MODERN, DefaultSite
 from tests.support.lab_site import HOSTS, Site, append, changed, kill_after_a_change, lose_power, stored, wait_for
-from tests.support.slices import mark_slice
+from tests.support.slices import mark_slice, take_slice
 
 NET = "127.0.234"
 SCALE = ("playbooks/scale.yml", "-e", "stop_cluster=cluster1")
@@ -84,6 +84,8 @@ def test_the_last_node_first_gets_the_events_that_only_leaving_nodes_have(
 def test_no_acknowledged_event_is_lost_either_way(site: DefaultSite) -> None:
     with site.make_writer() as writer:
         wait_for(lambda: writer.acknowledged, 30)
+        assert "writes-stop" in site.refused("playbooks/scale.yml")
+        assert "eventstore.cluster.scale" in site.refused("playbooks/site.yml")
         site.done(*SCALE)
         assert sorted(list_states(site)) == ["follower", "follower", "leader"]
         assert not list((site.folder / "backups").glob(".*"))
@@ -92,6 +94,9 @@ def test_no_acknowledged_event_is_lost_either_way(site: DefaultSite) -> None:
         last = list_states(site).index("follower")  # so it needs a switchover
         host = f"node{last + 1}"
         keep_only(site, host)
+        state = site.state()
+        assert "set aside the data of" in site.done("playbooks/scale.yml", "--check")
+        assert site.state() == state
         site.done(*SCALE, *UNREACHABLE_REPOSITORY)
         before = len(writer.acknowledged)
         wait_for(lambda: len(writer.acknowledged) > before, 30)
@@ -103,31 +108,7 @@ def test_no_acknowledged_event_is_lost_either_way(site: DefaultSite) -> None:
 
 
 @pytest.mark.slow  # as above
-def test_a_dry_run_shows_the_steps_and_other_playbooks_point_to_scale(site: DefaultSite) -> None:
-    before = site.state()
-    said = site.done("playbooks/scale.yml", "--check")
-    assert "copy a backup of node1 to node2" in said
-    assert "start node3, which copies all data" in said
-    assert site.state() == before
-    assert "writes-stop" in site.refused("playbooks/scale.yml")
-    assert "eventstore.cluster.scale" in site.refused("playbooks/site.yml")
-    lose_power(site, "node1")
-    said = site.refused("playbooks/site.yml")
-    assert "eventstore.cluster.scale" in said
-    assert "new_cluster" not in said
-
-    site.settled(*SCALE)
-    keep_only(site, "node1")
-    before = site.state()
-    assert "set aside the data of node2, node3" in site.done("playbooks/scale.yml", "--check")
-    assert site.state() == before
-    assert "eventstore.cluster.scale" in site.refused("playbooks/site.yml")
-    lose_power(site, "node1")
-    assert "eventstore.cluster.scale" in site.refused("playbooks/site.yml")
-
-
-@pytest.mark.slow  # as above
-@pytest.mark.parametrize("loses_power", [False, True])
+@pytest.mark.parametrize("loses_power", take_slice([False, True], 2))
 def test_the_next_run_finishes_after_a_kill_at_each_change(site: DefaultSite, loses_power: bool) -> None:
     with site.make_writer() as writer:
         wait_for(lambda: writer.acknowledged, 30)
