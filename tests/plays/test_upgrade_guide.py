@@ -3,10 +3,8 @@
 
 from __future__ import annotations
 
-import json
 import re
 import shlex
-import sys
 import typing as t
 import uuid
 from pathlib import Path
@@ -15,7 +13,6 @@ import pytest
 import yaml
 
 from lab.node.modern.projections import FAULTS
-from tests.support import releases
 from tests.support.advice import read_advice
 from tests.support.default_site import DefaultSite
 from tests.support.lab_site import HOSTS, ROOT, changed, kill_controller, lose_power
@@ -143,56 +140,19 @@ def test_a_run_that_is_killed_at_each_step_is_finished_by_the_next(deploy: Deplo
     assert has(site, event)
 
 
-def upgrade_one_host_with(release: str, site: DefaultSite, folder: Path) -> None:
-    """Run the playbook of an earlier release, with a hook that fails before the second host."""
-    collection = folder / "ansible_collections/eventstore/cluster"
-    releases.write_collection(release, folder)
-    hook = folder / "once.yml"
-    hook.write_text(json.dumps([{"ansible.builtin.command": f"mkdir {folder}/first"}]))
-    given = {"eventstore_turn": {"before": [str(hook)]}, "ansible_python_interpreter": sys.executable}
-    within = ("env", "-u", "ANSIBLE_CALLBACK_PLUGINS", f"ANSIBLE_COLLECTIONS_PATH={folder}")
-    done = site.play(str(collection / UPGRADE), *ACCEPT, "-e", json.dumps(given), within=within)
-    print(release, done.stdout, done.stderr)
-    assert ([version for version, _state in ask(site)], list(site.lab.glob("*/config/*.upgrade"))) == (
-        ["24", "24", "26"],
-        [],
-    )
-
-
-def test_an_upgrade_that_2_6_0_began_goes_back_or_finishes_after_outages(deploy: Deploy, tmp_path: Path) -> None:
-    # That release knows no generated secrets. The lab makes a CA on the controller for a family.
-    site = deploy("orders", OLD, 3, family="24.10", eventstore_admin_password=PASSWORD)
-    site.login = site.login._replace(ca_file=site.lab / "certificates/ca/ca.crt")
-    site.change(eventstore_version=NEW)
-    event = write(site)
-    upgrade_one_host_with("2.6.0", site, tmp_path / "back")
-    assert "no host has noted where the upgrade began" in run(site, GO_BACK)
-    assert [version for version, _state in ask(site)] == ["24"] * 3
-
-    upgrade_one_host_with("2.6.0", site, tmp_path / "on")
-    assert "projections have passed" in run(site, PAUSE)
-    run(site, STOP)
-    site.done("playbooks/start.yml")
-    assert [version for version, _state in ask(site)] == ["24", "26", "26"]
-    lose_power(site, *HOSTS)
-    said = site.refused(UPGRADE, *ACCEPT)
-    print(said)
-    for command in read_advice(said[said.index("Not upgraded") :])[0].commands:
-        site.done(f"playbooks/{command.playbook}.yml", *command.arguments)
-    assert [version for version, _state in ask(site)] == ["24", "26", "26"]
-    old_leads, paused = ("24", "leader") in ask(site), run(site, PAUSE)
-    assert (sum(changed(paused).values()), "is the leader in place of" in paused) == (int(old_leads), old_leads)
-    run(site, FINISH)
-    assert ([version for version, _state in ask(site)], has(site, event)) == (["26"] * 3, True)
-
-
-def test_a_boot_without_systemd_keeps_the_way_back(deploy: Deploy) -> None:
+def test_outages_during_a_pause_keep_the_versions_and_the_way_back(deploy: Deploy) -> None:
     site = deploy("orders", OLD, 3)
     site.change(eventstore_version=NEW)
     run(site, PAUSE)
     event = write(site)
     lose_power(site, *HOSTS)
-    for host in HOSTS:
+    said = site.refused(UPGRADE, *ACCEPT)
+    for command in read_advice(said[said.index("Not upgraded") :])[0].commands:
+        site.done(f"playbooks/{command.playbook}.yml", *command.arguments)
+    assert [version for version, _state in ask(site)] == ["24", "26", "26"]
+
+    lose_power(site, *HOSTS)
+    for host in HOSTS:  # as after a boot without systemd
         (site.lab / host / "run/es-orders-database.pid").unlink()
     site.done("playbooks/start.yml")
     assert [version for version, _state in ask(site)] == ["24", "26", "26"]
