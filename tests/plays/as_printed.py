@@ -250,10 +250,7 @@ def prepare_incident(reader: Reader, commands: list[str]) -> dict[str, str]:
 
     The test's client needs the HTTP API, so the commands that enable it are taken out of ``commands`` and run first.
     """
-    inventory = yaml.safe_load((HOME / "hosts.yml").read_text())
-    cluster = inventory["eventstore"]
-    cluster["vars"] |= yaml.safe_load(re.findall(r"``(eventstore_database_options:\s.*?)``", UNDO, re.DOTALL)[0])
-    reader.write("hosts.yml", yaml.safe_dump(inventory))
+    reader.add_to_inventory(re.findall(r"``(eventstore_database_options:\s.*?)``", UNDO, re.DOTALL)[0])
     for command in [command for command in commands if re.search(r"\.(site|rolling_restart) ", command)]:
         reader.enter(command)
         commands.remove(command)
