@@ -3,12 +3,19 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
+import re
 import socket
 import subprocess
+import sys
+from pathlib import Path
 
 import pytest
 
+from tests.doubles.database import Database
+from tests.plays.default_cluster import Project
+from tests.support.ansible_runs import ROOT
 from tests.support.lab_site import HOSTS, Site, changed, has_full_cluster, lose_power
 
 REMOVE_DATA = ("-e", "database_remove_data=cluster1")
@@ -75,3 +82,24 @@ def test_data_on_a_mount_are_removed_and_the_mount_stays(cluster: Site) -> None:
     assert set(changed(site.play("playbooks/remove.yml", *REMOVE_DATA).stdout).values()) == {0}
     (site.lab / "node2/data").unlink()  # other tests get this cluster
     (site.lab / "node2/disk").rmdir()
+
+
+def test_only_the_jobs_of_an_unmanaged_node_would_go(tmp_path: Path) -> None:
+    Database(tmp_path / "volume").write(10)
+    variables = {
+        "ansible_connection": "local",
+        "ansible_host": "127.1.79.20",
+        "ansible_python_interpreter": sys.executable,
+        "eventstore_managed": False,
+        "eventstore_version": "26.0.4",
+        "eventstore_cluster_name": "boxed",
+        "eventstore_tls": "insecure",
+        "eventstore_data_dir": str(tmp_path / "volume"),
+        "eventstore_config_dir": str(tmp_path / "etc"),
+    }
+    project = Project(tmp_path, contextlib.ExitStack())
+    project.groups["eventstore"] = {"hosts": {"box": variables}}
+    output = project.run(ROOT / "playbooks/remove.yml", "--check")
+    for part in ("services", "software", "data"):
+        assert re.search(rf"TASK \[Remove the {part}\] \*+\nskipping", output), output
+    assert "boxed: the jobs would be removed. The node, its data and its backups stay." in output
