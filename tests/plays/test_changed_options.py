@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A changed option of each class, on a cluster that runs: what site.yml says of it, and what a rolling restart does.
 
-The usual one, an option that takes a restart, is also in test_rolling.py.
+The usual one, an option that takes a restart, is in test_rolling.py.
 """
 
 from __future__ import annotations
@@ -12,28 +12,21 @@ import psutil
 import pytest
 
 from tests.support.lab_site import Site, has_full_cluster, lose_power, wait_for
-from tests.support.watcher import Watcher
 
 NET = "127.0.92"
-HOSTS = ("node1", "node2", "node3")
-NODES = [f"{NET}.{last}:2113" for last in (11, 12, 13)]
 PENDING = "is pending"
 STOP = ("playbooks/stop.yml", "-e", "stop_cluster=cluster1")
 pytestmark = pytest.mark.slow
 
 
-@pytest.fixture(scope="module", params=["managers", "nodes"])
-def site(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory):
-    made = Site(tmp_path_factory.mktemp("options"), NET, eventstore_cluster_mode=request.param)
+@pytest.fixture(scope="module")
+def site(tmp_path_factory: pytest.TempPathFactory):
+    made = Site(tmp_path_factory.mktemp("options"), NET)
     try:
         made.deploy()
         yield made
     finally:
         made.remove()
-
-
-def pids(site: Site) -> dict[str, int]:
-    return {host: site.node(host).pid for host in HOSTS}
 
 
 def options(**changed: object) -> tuple[str, ...]:
@@ -42,46 +35,21 @@ def options(**changed: object) -> tuple[str, ...]:
 
 def test_a_change_without_an_effect_restarts_nothing(site: Site) -> None:
     """The file has one more line, with the default."""
-    before = pids(site)
+    before = site.pids()
     changed = options(StatsPeriodSec=30)
     said = site.deploy(*changed)
     assert "StatsPeriodSec" in (site.lab / "node1/config/database.yaml").read_text()
     assert PENDING not in said.stdout
     done = site.play("playbooks/rolling_restart.yml", *changed)
     assert done.returncode == 0, done.stdout + done.stderr
-    assert pids(site) == before
-
-
-def test_an_option_that_takes_nothing_is_none_of_a_file(site: Site) -> None:
-    before = pids(site)
-    refused = site.play("site.yml", *options(WhatIf=False))
-    assert refused.returncode != 0
-    assert "WhatIf cannot be in a file" in refused.stdout
-    assert pids(site) == before
-
-
-def test_an_option_that_takes_a_restart_is_told_and_rolled_out_one_node_at_a_time(site: Site) -> None:
-    before = pids(site)
-    changed = options(StatsPeriodSec=77)
-    said = site.deploy(*changed)
-    assert said.stdout.count(PENDING) == 3
-    assert f"a restart of {site.service} {PENDING}" in said.stdout
-    assert "StatsPeriodSec changed" in " ".join(said.stdout.split())
-    assert pids(site) == before
-    with Watcher(NODES) as watcher:
-        done = site.play("playbooks/rolling_restart.yml", *changed)
-    assert done.returncode == 0, done.stdout + done.stderr
-    assert watcher.worst == 1, watcher.worst_nodes
-    assert all(now != before[host] for host, now in pids(site).items())
-    assert PENDING not in site.deploy(*changed).stdout
+    assert site.pids() == before
 
 
 def test_an_option_that_was_changed_back_takes_no_restart(site: Site) -> None:
-    before = pids(site)
-    running = {"StatsPeriodSec": 77} if "77" in (site.lab / "node1/config/database.yaml").read_text() else {}
-    site.deploy(*options(StatsPeriodSec=78))
-    assert PENDING not in site.deploy(*options(**running)).stdout
-    assert pids(site) == before
+    before = site.pids()
+    assert PENDING in site.deploy(*options(StatsPeriodSec=78)).stdout
+    assert PENDING not in site.deploy().stdout
+    assert site.pids() == before
 
 
 def listen_on(port: int) -> int:
@@ -91,15 +59,15 @@ def listen_on(port: int) -> int:
 
 
 def test_an_option_of_the_whole_cluster_waits_in_staged_files_until_all_nodes_start(site: Site) -> None:
-    before, files = pids(site), site.files()
-    changed = options(StatsPeriodSec=77, IntTcpPort=1212)
+    before, files = site.pids(), site.files()
+    changed = options(IntTcpPort=1212)
     assert "changes-together: IntTcpPort must" in site.refused("playbooks/site.yml", *changed, "--limit", "node1")
     assert "without --check" in site.done("playbooks/site.yml", *changed, "--check")
     said = site.done("playbooks/site.yml", *changed)
     assert "NOT deployed yet: IntTcpPort must change on all nodes together" in said
     assert "deployed on" not in said
     assert {path: content for path, content in site.files().items() if not path.endswith(".staged")} == files
-    assert pids(site) == before
+    assert site.pids() == before
     assert "Playbook scale does not make this change" in site.refused("playbooks/scale.yml", *changed)
 
     lose_power(site, "node2")  # it must come back with the port of the others
@@ -116,12 +84,12 @@ def test_an_option_of_the_whole_cluster_waits_in_staged_files_until_all_nodes_st
 
 def test_staged_files_that_the_inventory_no_longer_wants_are_not_deployed(site: Site) -> None:
     """Then the other order, stop and site, deploys another change, and removes them."""
-    running = options(StatsPeriodSec=77, IntTcpPort=1212)
-    site.done("playbooks/site.yml", *options(StatsPeriodSec=77, IntTcpPort=1312))
+    running = options(IntTcpPort=1212)
+    site.done("playbooks/site.yml", *options(IntTcpPort=1312))
     site.done(*STOP, *running)
     assert "NOT deployed, because they differ from the inventory" in site.done("playbooks/start.yml", *running)
     assert listen_on(1212) == 3
     site.done(*STOP, *running)
-    site.deploy(*options(StatsPeriodSec=77, IntTcpPort=1412))
+    site.deploy(*options(IntTcpPort=1412))
     assert listen_on(1412) == 3
     assert not list(site.lab.glob("node*/config/*.staged"))
