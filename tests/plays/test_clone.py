@@ -39,17 +39,18 @@ def test_a_cluster_becomes_a_copy_of_another_one_without_its_passwords(cluster: 
     new = added(cluster)
     copy = {"eventstore_clone_of": "orders", "eventstore_admin_password": NEW, **where}
     named = ("-e", f"backup_name={backup.name}", "-e", "stop_cluster=cluster1")
-    assert "does not say that cluster1 is a copy" in cluster.refused(CLONE, *named, "-e", json.dumps(where))
     task = ("-e", json.dumps(copy))
-    assert "-e stop_cluster=cluster1" in cluster.refused(CLONE, *named, *task, "-e", "stop_cluster=orders")
-    assert "without `--limit`" in cluster.refused(CLONE, *named, *task, "--limit", "node1")
-    before = cluster.state()
-    cluster.done(CLONE, *named, *task, "--check", "--diff")
-    assert cluster.state() == before
     if interrupted:
         with cluster.start(CLONE, *named, *task) as killed:
             wait_for(lambda: list(cluster.lab.glob("node*/data/before-restore-*")))
             kill_controller(killed)
+    else:
+        assert "does not say that cluster1 is a copy" in cluster.refused(CLONE, *named, "-e", json.dumps(where))
+        assert "-e stop_cluster=cluster1" in cluster.refused(CLONE, *named, *task, "-e", "stop_cluster=orders")
+        assert "without `--limit`" in cluster.refused(CLONE, *named, *task, "--limit", "node1")
+        before = cluster.state()
+        cluster.done(CLONE, *named, *task, "--check", "--diff")
+        assert cluster.state() == before
     said = cluster.settled(CLONE, *named, *task)
     # The killed run may have put its copy on all machines; then none is made again.
     assert "cluster1: user ops: disabled" in said or (interrupted and "restored by the interrupted run" in said)

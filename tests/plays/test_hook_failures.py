@@ -157,18 +157,14 @@ def test_a_hook_fails_while_all_hosts_are_in_the_batch(site: Site, fault: str, c
 
 
 @pytest.mark.slow  # tests/unit/plugin_utils/steps/test_hook_steps.py
-@pytest.mark.parametrize("has_turn", [True, False])
-def test_after_a_failed_before_hook_the_next_run_succeeds(cluster: Site, tmp_path: Path, has_turn: bool) -> None:
-    """The 'after' hook needs a variable of the 'before' hook."""
+def test_after_a_failed_before_hook_the_next_run_succeeds(cluster: Site, tmp_path: Path) -> None:
+    """The 'after' hook needs a variable of the 'before' hook. The next test has a host that needs no turn."""
     project = Project(cluster, tmp_path / "all", "rolling_restart", rolling_all="cluster1")
     (drained,) = project.run(2, before=UNDEFINED, after=NEEDS_THE_SILENCE)[1]
-    if not has_turn:
-        (tmp_path / "all").rename(tmp_path / "earlier")
-        project = Project(cluster, tmp_path / "all", "rolling_restart")
     pids, returned = cluster.pids(), drained.replace("before", "after")
     ran = project.run(0, before=OPENS_A_SILENCE, after=NEEDS_THE_SILENCE)[1]
     assert ran[:3] == [returned, drained, returned]
-    assert (len(ran), cluster.pids() == pids) == ((7, False) if has_turn else (3, True))
+    assert (len(ran), cluster.pids() == pids) == (7, False)
     assert not list(cluster.lab.glob("node?/config/unfinished-hooks"))
 
 

@@ -18,7 +18,7 @@ START = "playbooks/start.yml"
 OLD = "cluster1: one on node1/database (log up to"
 
 
-def part(site: Site) -> tuple[str, str]:
+def part(site: Site, *without_node3: str) -> tuple[str, str]:
     """An event of the old database, which only node3 has, and one of that of node1 and node2; node3 is off.
 
     The two empty machines make a new cluster only when its name is typed.
@@ -28,18 +28,19 @@ def part(site: Site) -> tuple[str, str]:
     wait_for(lambda: old in stored(site.nodes[2]))
     renew(site, "node1", "node2")
     lose_power(site, "node3")
-    away = out_of_reach(site, "node3")
-    for arguments in (away, ("--limit", "node1,node2")):
-        assert "whether node3/database has data is not known" in site.refused(SITE, *arguments)
+    assert "whether node3/database has data is not known" in site.refused(SITE, *without_node3)
     assert not site.node_processes()
-    assert "cluster1 has quorum, 2 of 3 nodes in sync" in site.play(SITE, *away, "-e", "new_cluster=cluster1").stdout
+    assert (
+        "cluster1 has quorum, 2 of 3 nodes in sync"
+        in site.play(SITE, *without_node3, "-e", "new_cluster=cluster1").stdout
+    )
     wait_for(lambda: append(site.nodes[0], new) == 201)
     return old, new
 
 
 @pytest.mark.slow  # the last test of this file; integration/service/test_other_database.py
 def test_a_node_with_another_database_is_not_started_but_in_the_place_of_its_data(cluster: Site) -> None:
-    old, new = part(cluster)
+    old, new = part(cluster, *out_of_reach(cluster, "node3"))
     for playbook in (SITE, START):
         said = cluster.refused(playbook)
         assert "two-databases" in said
@@ -58,7 +59,7 @@ def test_a_node_with_another_database_is_not_started_but_in_the_place_of_its_dat
 
 @pytest.mark.slow  # the refusal: integration/service/test_other_database.py
 def test_the_old_database_can_be_kept(cluster: Site) -> None:
-    old, _new = part(cluster)
+    old, _new = part(cluster, "--limit", "node1,node2")
     assert OLD in cluster.refused("playbooks/status.yml")
     said = cluster.refused(SITE)
     named, _recover = read_advice(said)[1].commands
