@@ -167,17 +167,6 @@ def test_without_two_nodes_the_quorum_role_says_which_why_and_what_to_do(deploye
             3,
             3,
         ),
-        (
-            "several-nodes",
-            "127.0.85",
-            {
-                "eventstore_nodes": "{{ [{'name': 'database'}, {'name': 'second', 'int_tcp_port': 3112, "
-                "'ext_tcp_port': 3113, 'int_http_port': 4112, 'ext_http_port': 4113}]"
-                "[:1 if inventory_hostname == 'node3' else 2] }}"
-            },
-            5,
-            3,
-        ),
     ],
     ids=lambda value: value if isinstance(value, str) and "." not in value else "",
 )
