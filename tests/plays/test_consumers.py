@@ -120,8 +120,8 @@ def test_a_roll_that_meets_a_backlog_at_its_last_turn_can_be_finished(site: Site
 def test_a_restore_warns_of_a_backlog_and_is_not_refused_for_it(site: Site, tmp_path: Path) -> None:
     add_backlog()
     where = ("-e", json.dumps({"eventstore_backup_dir": f"{tmp_path}/{{{{ inventory_hostname }}}}"}))
-    run(site, "backup", *where)
-    restore = (*where, "-e", "backup_name=latest")
+    (name,) = set(re.findall(r"/node./cluster1/([\w-]+)", run(site, "backup", *where)))
+    restore = (*where, "-e", f"backup_name={name} eventstore_backup_fetch={tmp_path}/fetched")
     warning = "$all::billing (backlog 50, in flight 0, connections 0"
     assert warning in run(site, "restore", *restore, code=2)  # with the request for the cluster's name
     assert warning in run(site, "restore", *restore, stop_cluster="cluster1")
