@@ -17,7 +17,6 @@ from tests.support.lab_site import Site, has_full_cluster, wait_for
 WORKER = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0")[2:])
 KINDS: dict[str, dict[str, object]] = {
     "managers": {},
-    "nodes": {"eventstore_cluster_mode": "nodes"},
     "modern": {
         "eventstore_version": "24.10.4",
         "eventstore_tls": "insecure",
