@@ -22,7 +22,10 @@ TESTS = ("molecule/", "tests/")
 DOCUMENTS = ("README.md", "docs/docsite/rst/")
 # The records of the runs, and what runs leave behind.
 IGNORED = ("tests/durations.json", "tests/passed.json", "tests/integration/inventory", "tests/output/")
+# Their version ends in -dev until all jobs have passed, so that ending must not count.
+VERSIONED = ("galaxy.yml", "es_manager/__init__.py")
 
+_UNRELEASED = re.compile(rb"(\d+\.\d+\.\d+)-dev\b")
 _MODULE = re.compile(r"\b(tests(?:\.\w+)+)(?: import (\([^)]*\)|.*))?")
 _SCENARIO = re.compile(r"(?:\.\./|molecule/)([\w-]+)")
 _DOCUMENT = re.compile(r"""\.(?:md|rst)["']|docs/docsite""")
@@ -48,7 +51,7 @@ class CodeState:
 
     def __init__(self, root: Path) -> None:
         self.root = root
-        self._hashes = {name: hashlib.sha256((root / name).read_bytes()).hexdigest() for name in _list_files(root)}
+        self._hashes = {name: _hash_file(root, name) for name in _list_files(root)}
         self._code = set(filter(is_code, self._hashes))
         self._references: dict[str, set[str]] = {}
         self._shared = self._hash(filter(_is_shared, self._code))
@@ -94,6 +97,11 @@ class CodeState:
 
     def _hash(self, names: t.Iterable[str]) -> str:
         return hashlib.sha256(repr([(name, self._hashes[name]) for name in sorted(names)]).encode()).hexdigest()[:16]
+
+
+def _hash_file(root: Path, name: str) -> str:
+    content = (root / name).read_bytes()
+    return hashlib.sha256(_UNRELEASED.sub(rb"\1", content) if name in VERSIONED else content).hexdigest()
 
 
 def _list_files(root: Path) -> set[str]:

@@ -69,6 +69,17 @@ def test_documents_records_and_the_place_of_a_checkout_change_no_choice(root: Pa
     assert CodeState(other).product_and_tests != CodeState(root).product_and_tests
 
 
+@pytest.mark.parametrize(
+    ("name", "line"), [("galaxy.yml", "version: {}\n"), ("es_manager/__init__.py", 'VERSION = "{}"  # a comment\n')]
+)
+def test_a_release_keeps_the_passes_of_its_version(root: Path, name: str, line: str) -> None:
+    hashes = []
+    for version in ("4.0.0-dev", "4.0.0", "4.1.0-dev"):
+        write(root, name, line.format(version))
+        hashes.append(CodeState(root).hash_job(PLAY))
+    assert hashes[0] == hashes[1] != hashes[2]
+
+
 def test_the_history_has_only_changes_of_code(root: Path) -> None:
     def git(*arguments: str) -> None:
         command = ["git", "-c", "user.name=t", "-c", "user.email=t@example.test", *arguments]
