@@ -171,3 +171,25 @@ def test_managers_restart_between_hooks_and_not_after_a_failed_host(tmp_path: Pa
         assert sorted(log.read_text().split()) == list(old.hosts)
         assert set(list_pids(old).values()).isdisjoint(before.values())
         old.check()
+
+
+def test_a_replica_that_has_left_the_inventory_is_removed_as_the_refusal_says(tmp_path: Path) -> None:
+    with contextlib.ExitStack() as stack:
+        cluster = create(tmp_path, stack, "127.1.181", "24.10.14", **ATOMPUB)
+        replica = cluster.add_host(eventstore_role="read_only")
+        cluster.play("apply")
+        dropped = cluster.hosts.pop(replica)
+        before = list_pids(cluster)
+        refusal = refuse(cluster)
+        assert "127.1.181.14:2113 is a member" in refusal
+        assert "eventstore_leaving: true, and run" in refusal
+        assert "eventstore.cluster.scale" in refusal
+
+        cluster.hosts[replica] = {**dropped, "eventstore_leaving": True}
+        assert f"stop {replica}/database permanently" in cluster.play("scale")
+        assert not cluster.list_processes(replica)
+
+        del cluster.hosts[replica]
+        assert "orders: nothing was due" in cluster.play("apply")
+        assert list_pids(cluster) == before
+        cluster.check()
