@@ -34,6 +34,10 @@ SEEDS = (
 # With another directory, the node would begin without its data or build its index again.
 _DATA = frozenset({"Db", "Index"})
 DATA = "Update the inventory to match the node: with the inventory's directory, the node would start without its data"
+_FOREIGN = (
+    "Another service runs this node. Update the inventory to match the node, or change the node's own configuration "
+    "and restart it"
+)
 _FOR_THE_START = ("Help", "Version", "WhatIf", "Config")
 _COMPUTED = ("QuorumSize", "PrepareAckCount", "CommitAckCount")  # from ClusterSize (measured on 21.10.11)
 _SKIPPED = frozenset({*_FOR_THE_START, *_COMPUTED})
@@ -41,11 +45,17 @@ _DISCOVERY = frozenset({"DiscoverViaDns", "ClusterDns", "ClusterGossipPort"})  #
 
 
 def find_drift(
-    planned: Effective, running: t.Sequence[t.Mapping[str, t.Any]], where: str, *, has_joined: bool = False
+    planned: Effective,
+    running: t.Sequence[t.Mapping[str, t.Any]],
+    where: str,
+    *,
+    has_joined: bool = False,
+    is_foreign: bool = False,
 ) -> list[Problem]:
     """A problem for each option that differs. ``running``: the answer of ``GET /info/options``.
 
     ``has_joined``: the node has found its cluster, so the seeds with which it started no longer matter.
+    ``is_foreign``: another service runs it, so playbook site does not write its configuration.
     """
     problems = []
     sizes = {str(reported.get("value")) for reported in running if reported.get("name") == "ClusterSize"}
@@ -61,28 +71,36 @@ def find_drift(
         if name == record.OPTION and text.startswith(record.NAME_PREFIX):  # playbook promote has chosen it
             continue
         if name == stream_filter.OPTION and setting.value == stream_filter.OFF:
-            problems.append(_report_filter(where))
+            problems.append(_report_filter(where, is_foreign=is_foreign))
             continue
         shown = (
             f"runs with {name} {make_printable(text) or 'unset'}, but the inventory has "
             f"{make_printable(setting.raw) or 'unset'}"
         )
-        if name in _DATA:
-            problems.append(Problem("drift", shown, DATA, where))
+        if name in _DATA or is_foreign:
+            problems.append(Problem("drift", shown, DATA if name in _DATA else _FOREIGN, where))
             continue
         hint, remedy = SEEDS if name == seeds.OPTION else REMEDIES[setting.change]
         problems.append(Problem("drift", shown, hint, where, [remedy]))
     return problems
 
 
-def _report_filter(where: str) -> Problem:
-    """Report a node that has not been restarted since the filter was turned off."""
+def _report_filter(where: str, *, is_foreign: bool) -> Problem:
+    """Report a node that runs with the filter, although its plan turns it off."""
+    hint = "A restart hides events that are already misnumbered, so first save any that verify_data lists"
+    remedy = Remedy("To turn it off, in this order", Playbook("verify_data"), _SITE, Playbook("rolling_restart"))
+    if is_foreign:
+        hint += (
+            f". Another service runs this node, so then set {stream_filter.OPTION}: {stream_filter.OFF} in its own "
+            "configuration, and restart one node at a time, as es_config and es_service do in a play of your own"
+        )
+        remedy = Remedy("To list those events", Playbook("verify_data"))
     return Problem(
         filter_state.STILL_ON,
         "still runs with the stream existence filter, which can hide streams and misnumber their events",
-        "A restart hides events that are already misnumbered, so first save any that verify_data lists",
+        hint,
         where,
-        [Remedy("To turn it off, in this order", Playbook("verify_data"), _SITE, Playbook("rolling_restart"))],
+        [remedy],
     )
 
 

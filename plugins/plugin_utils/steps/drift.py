@@ -20,6 +20,7 @@ from ...module_utils.config import filter_state
 from ...module_utils.deploy.deployed.following import follow_addresses
 from ...module_utils.deploy.drift import find_drift
 from ...module_utils.deploy.plan.starts import compute_effective_options
+from ...module_utils.deploy.reports.half_done import list_foreign_nodes
 from ...module_utils.deploy.reports.result import Result, derive_due
 from ...module_utils.host.coordination import Note
 from ..common.action import TaskFailure
@@ -111,7 +112,7 @@ def _find_differences(task: Task, targets: list[Target], compared: list[str]) ->
     admin = Admin.of(targets, trust, login.user, login.password)
     infos = _read_infos(targets, Admin(trust))
     targets = _drop_other_version(targets, infos, plan["version"])
-    unplanned = access.list_unplanned_options(task)
+    unplanned, foreign = access.list_unplanned_options(task), list_foreign_nodes(plan, task.read_looks())
     for target, answer in zip(targets, admin.get(targets, "/info/options")):
         if answer.status == 401:
             raise admin.refusal(target, "read the options of nodes")
@@ -120,7 +121,9 @@ def _find_differences(task: Task, targets: list[Target], compared: list[str]) ->
             running = [option for option in parse_json(answer.body) if option.get("name") not in unplanned]
             planned = compute_effective_options(plan["version"], named[target.name])
             has_joined = members.has_joined(str(infos.get(target.name, {}).get("state")))
-            yield from find_drift(planned, running, target.name, has_joined=has_joined)
+            yield from find_drift(
+                planned, running, target.name, has_joined=has_joined, is_foreign=target.name in foreign
+            )
     yield from access.compare(task, login, [target for target in targets if target.name in compared])
 
 

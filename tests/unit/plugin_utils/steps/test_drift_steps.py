@@ -52,6 +52,20 @@ def test_the_old_node_of_a_pause_has_no_drift(task: t.Any, admin, versions: list
     assert drift.compare(task, silent=NODES[2:]).compared == compared
 
 
+@pytest.mark.parametrize("option", ["StreamExistenceFilterSize", "StatsPeriodSec"])
+def test_site_is_no_remedy_for_a_node_that_another_service_runs(task: t.Any, admin, option: str) -> None:
+    admin().get.return_value = [SimpleNamespace(error="", body=json.dumps({"esVersion": NEW}))] * 2
+    admin.of().get.return_value = [SimpleNamespace(status=200, body=json.dumps([{"name": option, "value": "7"}]))] * 2
+    looks = {}
+    for each in task.plan["endpoints"]:
+        node = {"running": True, "is_ours": each["host"] != "es1", "address": each["address"]}
+        looks[each["host"]] = {"deployed": {"nodes": [node]}}
+    task.read_looks = lambda: looks
+    foreign, own = drift.compare(task, silent=NODES[2:]).problems
+    assert (foreign["code"], "own configuration" in foreign["hint"]) == (own["code"], True)
+    assert ["cluster.site" in problem["hint"] for problem in (foreign, own)] == [False, True]
+
+
 @pytest.mark.usefixtures("admin")
 def test_a_password_that_is_an_undefined_template_is_named(task: t.Any, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Display(), "warning", warn := mock.Mock())
