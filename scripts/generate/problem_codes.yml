@@ -1828,7 +1828,7 @@ codes:
     severity: [warning, preflight]
     meaning: >-
       From 20.6 to 22.10, a client without a user can read all events through the streams that projections write,
-      whatever the default ACL says. Only the restore or clone of such a log brings a closed cluster into that state.
+      whatever the default ACL says. Only the restore of such a log brings a closed cluster into that state.
       `status` fails for a cluster that is in it.
     remedy: >-
       Use 23.10 or later, or create the cluster with `RunProjections: None`. Turning projections off later does not
@@ -2478,7 +2478,9 @@ codes:
       hide streams, and the leader then misnumbers their new events.
     remedy: >-
       Run playbook `verify_data` first, and save any misnumbered events, because a restart hides them. See
-      [events-misnumbered]. Then run playbook `site` and playbook `rolling_restart`.
+      [events-misnumbered]. Then run playbook `site` and playbook `rolling_restart`. If the cluster is adopted but not
+      taken over, instead set `StreamExistenceFilterSize: 0` in each node's own configuration, and restart one node at a
+      time.
 
   subscription-no-consumer:
     severity: [warning]

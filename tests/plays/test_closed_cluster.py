@@ -67,3 +67,37 @@ def test_22_10_gets_atompub_for_its_acl_and_keeps_it(tmp_path: Path) -> None:
         assert set(changed(site.deploy().stdout).values()) == {0}
     finally:
         site.remove()
+
+
+@pytest.mark.slow
+def test_a_clone_does_not_open_22_10_with_the_streams_of_projections(tmp_path: Path) -> None:
+    site = Site(tmp_path, "127.0.230", family="22.10", eventstore_discovery="seeds")
+    site.change(**CLOSED, eventstore_database_options={}, eventstore_backup_dir="{{ lab_machine }}/backups")
+    site.change(eventstore_backup_fetch=str(tmp_path / "sent"))
+    trust = ("--cacert", str(site.lab / "certificates/ca/ca.crt"))
+    links = f"https://{site.nodes[0]}/streams/%24streams"
+
+    def post(url: str, kind: str, data: object) -> None:
+        body = json.dumps([{"eventId": str(uuid.uuid4()), "eventType": kind, "data": data}])
+        events = "Content-Type: application/vnd.eventstore.events+json"
+        assert curl(url, *trust, "--user", "admin:of-admin", "-H", events, "-d", body)[0] == 201
+
+    try:
+        site.deploy()
+        post(links, "Linked", {})  # the stand-in's projections write no streams
+        post(f"{links}/metadata", "$metadata", {"$acl": {"$r": "$all"}})
+        site.done("playbooks/backup.yml")
+        (tmp_path / "sent/cluster1").rename(tmp_path / "sent/orders")  # as if it were another cluster's
+        (backup,) = (tmp_path / "sent/orders").iterdir()
+        post(f"{links}/metadata", "$metadata", {})
+
+        site.change(eventstore_clone_of="orders")
+        clone = ("playbooks/clone.yml", "-e", f"backup_name={backup.name}", "-e", "stop_cluster=cluster1")
+        assert "set eventstore_accept_open_projections: true" in site.refused(*clone)
+        assert curl(links, *trust)[0] == 401
+
+        site.change(eventstore_accept_open_projections=True)
+        site.done(*clone)
+        assert curl(links, *trust)[0] == 200
+    finally:
+        site.remove()

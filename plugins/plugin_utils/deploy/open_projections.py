@@ -2,7 +2,7 @@
 """From 20.6 to 22.10, the streams of projections show all events to clients without a user, despite any ACL.
 
 No run brings a closed cluster into that state unless the inventory accepts it. One that is open already is operated as
-before, and playbook status fails for it.
+before, and playbook status fails for it. The exception is playbook restore, which starts no node with a log beforehand.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ def require_closed(action: Action, running: Plan) -> None:
     has_projections = _has_projections(plan, [node["options"] or {} for node in deployed])
     if not (has_projections or (is_from_other_version and _may_have_links(action, running))):
         return
-    if any(_is_open(node) or (node["options"] or {}).get("Insecure") for node in deployed):
+    if any(map(_is_open_or_insecure, deployed)):
         return
     if any(look.get("full_stop_begun") for look in looks.values()):  # which has passed this check, and has to finish
         return
@@ -57,6 +57,15 @@ def require_closed_copy(action: Action, old: Plan, new: Plan, options: t.Iterabl
         return
     if (_has_projections(new, options) or _may_have_links(action, old)) and not _serves_strangers(action, old):
         _refuse(new)
+
+
+def must_stay_closed(action: Action) -> bool:
+    """Tell whether this cluster may get no log in which projections have run."""
+    if not _can_be_open(action.plan) or _is_accepted(Reader.of(action)):
+        return False
+    if any(map(_is_open_or_insecure, _list_deployed(action.preflight_results))):
+        return False
+    return not _ask(action, action.plan, access.shows_links_to_strangers)
 
 
 def check(action: Action, looks: HostStates) -> list[Problem]:
@@ -91,6 +100,10 @@ def _has_open_version(node: DeployedServer) -> bool:
 
 def _is_open(node: DeployedServer) -> bool:
     return _has_open_version(node) and _is_on((node["options"] or {}).get(_OPTION))
+
+
+def _is_open_or_insecure(node: DeployedServer) -> bool:
+    return _is_open(node) or bool((node["options"] or {}).get("Insecure"))
 
 
 def _can_be_open(plan: Plan) -> bool:

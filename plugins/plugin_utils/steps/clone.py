@@ -23,6 +23,7 @@ from ..common.passwords import require_typed_passwords
 from ..common.playbook_options import read_given
 from ..common.remote import notes
 from ..common.terminal import show
+from ..deploy import open_projections
 from ..deploy.lasting_secrets import require_logins
 from . import backup_verify, report, restore, restore_host
 from .backup_copies import Copies
@@ -127,6 +128,7 @@ def _order_copy(task: Task, run: RestoreRun) -> clone_task.Order:
         _read_logins(task),
         given.read("backup_timeout"),
         clone_steps.describe_draft(run),
+        open_projections.must_stay_closed(task),
     )
 
 

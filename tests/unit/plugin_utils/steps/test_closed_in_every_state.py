@@ -9,7 +9,7 @@ A new cluster                      Other ways into the state                    
 stays down beside its backups      later deployments, other playbooks, es_service, a boot      fails
 gets its passwords and its ACL     other playbooks that could start it first                   fails for the password
 closes the metadata of streams     restore, definitions and es_default_acl                     fails
-has no projections around its ACL  each playbook that writes options or changes the version    fails
+has no projections around its ACL  clone, each playbook that writes options or a version       fails
 closes its replication port        take_over, a restore to 5.x, --limit, a flushed firewall    fails
 =================================  ==========================================================  ======================
 """
@@ -395,6 +395,27 @@ def test_projections_that_were_turned_off_still_count(answer: int, code: str, mo
     task = prepare("status", deployed=DEPLOYED)
     assert len(open_projections.check(task, task.preflight_results)) == (answer == 200)
     requirements.check(prepare("site", node=IN_USE, deployed=DEPLOYED))  # open or not, it can still be operated
+
+
+@pytest.mark.parametrize(
+    ("options", "variables", "answer", "is_closed"),
+    [
+        ({}, {}, 401, True),
+        ({}, {}, 503, True),
+        ({}, {}, 200, False),  # it is open already, as is the next one
+        (ON, PLANNED, 401, False),
+        ({}, ACCEPTED, 401, False),
+        ({}, {"eventstore_version": "23.10.8"}, 401, False),
+        ({}, {"eventstore_tls": "insecure"}, 401, False),
+    ],
+)
+def test_only_a_closed_cluster_lets_a_clone_check_the_log(
+    options: t.Any, variables: t.Any, answer: int, is_closed: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(open_projections, "find_living_nodes", mock.MagicMock())
+    monkeypatch.setattr(access, "_ask_for_links", mock.Mock(return_value=answer))
+    task = prepare("clone", node=IN_USE, deployed={"options": options}, **variables)
+    assert open_projections.must_stay_closed(task) == is_closed
 
 
 def test_a_finished_migration_excuses_nothing(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -17,6 +17,7 @@ import typing as t
 from pathlib import Path
 
 from ....cluster.admin import canary
+from ....cluster.admin.access import may_show_links_to_strangers, report_open_projections
 from ....cluster.admin.client import Admin
 from ....cluster.admin.users import DISABLED, OWN_USER, PRESENT, Users, Wanted, add_admin_rights
 from ....common import data_files
@@ -56,13 +57,17 @@ _GENERATED_FOR = ("admin", OWN_USER)
 
 
 class Access(t.NamedTuple):
-    """The logins for changing a clone's users. ``password``: that of ``admin`` in the backup. ``users``: as wanted."""
+    """The logins for changing a clone's users. ``password``: that of ``admin`` in the backup. ``users``: as wanted.
+
+    ``must_stay_closed``: the log is refused if the streams of its projections show events to clients without a user.
+    """
 
     admin: Wanted
     password: str
     users: t.Sequence[Wanted]
     tls: ssl.SSLContext | None
     server_name: str
+    must_stay_closed: bool = False
 
 
 def make(
@@ -209,7 +214,14 @@ def _run_node(
     """Start a node in the scratch directory, replace its users, and stop it. Return the changes in words."""
     tls, name = (access.tls, access.server_name) if access else (None, "")
     with trial_start.run_as_leader(scratch, source, software, timeout_s, tls, name) as node:
-        return replace_users(node, access) if access else []
+        if not access:
+            return []
+        changes = replace_users(node, access)  # after which the node has indexed all of its log
+        if access.must_stay_closed and may_show_links_to_strangers(node, tls):
+            problem = report_open_projections(software.version, is_planned=True)
+            text = f"projections have run in this log, and {problem.text}. Nothing was cloned"
+            raise ServiceError.of(dataclasses.replace(problem, text=text, where=source.name))
+        return changes
 
 
 def require_keys(source: backup_manifest.Backup, software: trial_start.Software) -> list[str]:

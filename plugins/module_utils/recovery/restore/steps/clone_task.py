@@ -41,6 +41,7 @@ class Order(t.NamedTuple):
     """``node``: a name in the endpoints of ``cluster``, whose certificate is used. ``source``: names the backup.
 
     ``draft``: describes the files of that backup, if the node has staged them from a repository.
+    ``must_stay_closed``: as in ``clone.Access``.
     """
 
     node: str
@@ -50,6 +51,7 @@ class Order(t.NamedTuple):
     logins: Logins
     timeout_s: float
     draft: str = ""
+    must_stay_closed: bool = False
 
 
 class Copy(t.NamedTuple):
@@ -100,4 +102,5 @@ def read_access(order: Order) -> clone.Access | None:
         users=logins.users,
         tls=tls.build_context_from_pem(trust["ca"]) if trust else None,
         server_name=node.server_name or node.address.host,
+        must_stay_closed=order.must_stay_closed,
     )

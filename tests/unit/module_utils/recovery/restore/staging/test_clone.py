@@ -14,6 +14,7 @@ from unittest import mock
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import access as cluster_access
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.users import Wanted
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     EventStoreError,
@@ -83,9 +84,9 @@ class Host:
                 shutil.copy(path, found.staging[part])
         return found
 
-    def finish_draft(self) -> Blueprint:
+    def finish_draft(self, access: clone.Access | None = None) -> Blueprint:
         draft = Blueprint("1-es1", "orders", "26.0.0", "one", {"writer.chk": 1500, "epoch.chk": 0}, is_draft=True)
-        return clone.make_from_draft(draft.pack(), "staging", self.software, None, 1)[0]
+        return clone.make_from_draft(draft.pack(), "staging", self.software, access, 1)[0]
 
 
 @pytest.fixture
@@ -107,6 +108,32 @@ def test_the_copy_has_the_new_users_and_the_backup_stays_as_it_was(host: Host) -
     assert (changes, host.server_name, made.cluster, made.position) == (["admin: password"], "stage1", "staging", 1505)
     assert (made.path / "db" / LAST).read_bytes()[628:633] == b"users"
     assert (read_files(source.path), read_files(host.db)) == (before, {})
+
+
+@pytest.mark.parametrize(
+    ("must_stay_closed", "answer", "is_refused"),
+    [(True, 200, True), (True, 503, True), (True, 401, False), (True, 404, False), (False, 200, False)],
+)
+def test_a_closed_cluster_gets_no_copy_that_shows_events_to_strangers(
+    host: Host, monkeypatch: pytest.MonkeyPatch, must_stay_closed: bool, answer: int, is_refused: bool
+) -> None:
+    monkeypatch.setattr(cluster_access, "_ask_for_links", mock.Mock(return_value=answer))
+    source, access = host.back_up(), ACCESS._replace(must_stay_closed=must_stay_closed)
+    with pytest.raises(ServiceError, match="accept_open_projections") if is_refused else contextlib.nullcontext():
+        clone.make(source, host.backups, host.software, access, 1)
+    assert len(host.backups.all()) == (0 if is_refused else 1)
+
+
+def test_a_draft_with_open_projections_stays_until_they_are_accepted(
+    host: Host, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(cluster_access, "_ask_for_links", mock.Mock(return_value=200))
+    host.stage()
+    before = read_files(host.db)
+    with pytest.raises(ServiceError) as refusal:
+        host.finish_draft(ACCESS._replace(must_stay_closed=True))
+    assert (refusal.value.codes, read_files(host.db)) == (("open-projections",), before)
+    assert not host.finish_draft(ACCESS).is_draft
 
 
 def test_leftovers_are_deleted_before_the_space_is_checked(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -65,10 +65,10 @@ def read_access(**given: object) -> t.Any:
 def test_the_passwords_are_replaced_wherever_nodes_have_users(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(clone_task.tls, "build_context_from_pem", str.upper)
     assert read_access(version="26.1.0") is None
-    assert read_access()[1:] == ("new-secret", [], None, "127.0.0.1")
+    assert read_access()[1:] == ("new-secret", [], None, "127.0.0.1", False)
     given = {"backup_password": "old", "cluster": {**TASK["cluster"], "tls": {"ca": "pem"}}}
     access = read_access(version="26.1.0", name="b", **given)
-    assert (access.admin.password, *access[1:]) == ("new-secret", "old", [], "PEM", "stage2")
+    assert (access.admin.password, *access[1:]) == ("new-secret", "old", [], "PEM", "stage2", False)
 
 
 @pytest.mark.parametrize(("password", "reason"), [(None, "is missing"), ("pässword", "locked out")])
