@@ -119,7 +119,8 @@ breaking_changes:
     checklist end that.
   - >-
     ``status`` fails with ``open-projections`` for a cluster of 20.6 to 22.10 with TLS and projections, whose events anyone can read. No deployment or upgrade
-    brings a closed cluster into that state. Upgrade to 23.10, or set ``eventstore_accept_open_projections: true``.
+    brings a closed cluster into that state, and ``clone`` refuses a log in which the standard projections have run. Upgrade to 23.10, or set
+    ``eventstore_accept_open_projections: true``.
   - >-
     ``status`` fails with ``replication-port-open`` while the replication port of 5.x or earlier admits anyone. Run ``site``, or set
     ``eventstore_firewall_peers: [any]`` if another firewall closes the port.
