@@ -188,6 +188,9 @@ bugfixes:
     The ban of a replaced host had no effect where systemd ignores ``IPAddressDeny``, as on RHEL 8, or where ``IPAddressAllow`` outranks it. The playbooks now
     test its effect, and otherwise close the cluster's ports to that address with nftables.
   - A lost host that ``replace`` had once brought in was not banned, and could vote again.
+  - >-
+    With ``--limit``, ``site`` could start an empty voter in place of a lost one that was not banned, if the new host already had a configuration file. It
+    now refuses with ``may-return``.
   - "``replace`` and ``scale`` banned an address in ``lost`` whose host had ``eventstore_leaving`` and still ran, although its vote was needed."
   - "``replace`` and ``scale`` created a backup repository that was missing. They now refuse before they copy any data."
   - "``replace`` and ``scale`` could remove a password from a node's configuration if the inventory lacked it. They now refuse with ``secret-missing``."

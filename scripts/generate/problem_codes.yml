@@ -1198,7 +1198,8 @@ codes:
       for a single node whose former peers `scale` cannot stop.
     remedy: >-
       If the dead node cannot return, run `replace` with `-e lost=<address>`, as the message shows. If its address is not
-      known, and its host is destroyed, add `-e destroyed_hosts=lost`.
+      known, and its host is destroyed, add `-e destroyed_hosts=lost`. If the run has not read the seeds of the running
+      voters, first repeat it without `--limit`.
 
   metadata-in-transaction:
     severity: [upgrade-notice]

@@ -87,6 +87,12 @@ def list_newcomers(plan: Plan, gossip: GossipFacts, looks: HostStates, *, with_u
     return new
 
 
+def list_unknown_to_gossip(plan: Plan, gossip: GossipFacts, names: t.Iterable[str]) -> list[str]:
+    """List those of the planned nodes at whose addresses gossip remembers no member."""
+    familiar = _collect_familiar(gossip, {}, ())
+    return [name for name in names if _has_new_address(plan, name.partition("/")[0], familiar)]
+
+
 def list_former_voters(plan: Plan, looks: HostStates) -> list[str]:
     """List the hosts of the inventory that are among the deployed seeds, and have no voter in the plan."""
     voters = {name.partition("/")[0] for name in list_voting_nodes(plan)}

@@ -13,6 +13,8 @@ from ansible import constants
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import get_rules
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import index_seen_nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import all_machines
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence import banning, replaced
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import scaling
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan as make_plan
@@ -144,6 +146,51 @@ def test_site_with_a_limit_does_not_erase_an_unbanned_voter_from_the_seeds() -> 
     (refusal,) = list_refusals("124", look(plan("123"), "1"))
     assert "10.0.0.3 returns" in refusal
     assert list_refusals("124", look(plan("123"), "1", changes=AFTER_REPLACE)) == []
+
+
+def check_limited(
+    looks: t.Any, *, answering: str = "12", remembered: str = "", size: int | None = 3, planned: t.Any = None
+) -> list[t.Any]:
+    """Make the checks of playbook site for es1, es2 and es4. ``size``: the ClusterSize in a file that es4 has."""
+    planned = planned or plan("124")
+    looks["es4"]["nodes"][0]["cluster_size"] = size
+    members = [
+        {
+            "name": f"es{n}/database",
+            "internal": f"10.0.0.{n}:2113",
+            "instance_id": n if n in answering + remembered else None,
+            "state": "Follower",
+            "es_version": "",
+            "asked": n != "3",
+            "answers": n in answering,
+            "is_alive": n in answering,
+        }
+        for n in sorted({*"124", *remembered})
+    ]
+    gossip: t.Any = {"members": members, "has_quorum": bool(answering)}
+    found = all_machines.check_all_machines(gossip, planned, {h: {**each, "problems": []} for h, each in looks.items()})
+    return found + [each.facts() for each in scaling.check_successors(planned, gossip, index_seen_nodes(looks), looks)]
+
+
+@pytest.mark.parametrize(("size", "code"), [(None, "cluster-size-unknown"), (3, "may-return")])
+def test_a_limit_to_the_successor_of_a_forgotten_voter_is_refused(size: int | None, code: str) -> None:
+    (refusal,) = check_limited(look(plan("123"), "", "4"), size=size)
+    assert refusal["code"] == code
+    assert "without `--limit`" in refusal["hint"]
+
+
+@pytest.mark.parametrize(("survivors", "remembered"), [("12", ""), ("1", ""), ("1", "3"), ("", "3")])
+def test_the_voters_outside_a_limit_count_against_a_successor(survivors: str, remembered: str) -> None:
+    (refusal,) = check_limited(look(plan("123"), survivors, "4"), remembered=remembered)
+    assert "10.0.0.3 returns" in refusal["text"]
+
+
+def test_a_limit_may_have_an_empty_voter_that_replaces_no_other() -> None:
+    assert check_limited(look(plan("124"), "", "4"), remembered="4") == []  # it has lost its disk
+    assert check_limited(look(plan("124"), "1", "4")) == []  # it is among the seeds
+    assert check_limited(look(plan("124"), "", "124")) == []  # an earlier batch has started the others
+    assert check_limited(look(plan("124"), "", "4"), answering="") == []
+    assert check_limited(look(plan("123"), "", "4"), planned=plan("124", "es.example.org")) == []
 
 
 def test_a_ban_that_is_not_in_force_does_not_count() -> None:

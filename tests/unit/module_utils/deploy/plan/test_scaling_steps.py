@@ -46,6 +46,7 @@ def gossip(master: str = "es1", away: str = "", *, agreed: bool = True) -> dict[
             "instance_id": host,
             "in_sync": host != away,
             "asked": True,
+            "answers": host in HOSTS[:3],
             "es_version": "",
             "is_alive": True,
             "state": "",
