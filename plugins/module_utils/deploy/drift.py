@@ -73,16 +73,20 @@ def find_drift(
         if name == stream_filter.OPTION and setting.value == stream_filter.OFF:
             problems.append(_report_filter(where, is_foreign=is_foreign))
             continue
-        shown = (
-            f"runs with {name} {make_printable(text) or 'unset'}, but the inventory has "
-            f"{make_printable(setting.raw) or 'unset'}"
-        )
-        if name in _DATA or is_foreign:
-            problems.append(Problem("drift", shown, DATA if name in _DATA else _FOREIGN, where))
-            continue
-        hint, remedy = SEEDS if name == seeds.OPTION else REMEDIES[setting.change]
-        problems.append(Problem("drift", shown, hint, where, [remedy]))
+        problems.append(_report_option(name, text, setting, where, is_foreign=is_foreign))
     return problems
+
+
+def _report_option(name: str, text: str, setting: Setting, where: str, *, is_foreign: bool) -> Problem:
+    """Report a node that runs with the value ``text`` instead of the planned ``setting``."""
+    running, planned = make_printable(text) or "unset", make_printable(setting.raw) or "unset"
+    shown = f"runs with {name} {running}, but the inventory has {planned}"
+    if name in _DATA:
+        return Problem("drift", shown, DATA, where)
+    if is_foreign:
+        return Problem("drift", shown, _FOREIGN, where)
+    hint, remedy = SEEDS if name == seeds.OPTION else REMEDIES[setting.change]
+    return Problem("drift", shown, hint, where, [remedy])
 
 
 def _report_filter(where: str, *, is_foreign: bool) -> Problem:
