@@ -222,6 +222,7 @@ bugfixes:
     ``kurrent.ddb~``. It now names these.
   - If the return to an older series failed on a host, its node ran the newer one again without its secondary indexes and schemas. It now gets them back.
   - A play of your own that removed a cluster with its data, and then deployed it again, did not store the generated secrets on the hosts.
+  - If the hosts of a new cluster lacked PyYAML, ``site`` reported missing certificates instead.
   - "``renew_certificates`` said \"nothing to renew\" when it had changed the trusted CAs."
   - "``verify_data`` crashed on a host in FIPS mode if the database had many streams."
   - A single node of 26.2 that has no licence key and cannot reach the vendor was reported as ``licence-invalid``.

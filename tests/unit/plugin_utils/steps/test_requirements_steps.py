@@ -57,6 +57,14 @@ def test_the_hosts_together_are_checked_with_the_answers_of_the_nodes() -> None:
     assert error.value.result["codes"] == ["port-taken"]
 
 
+def test_a_host_without_pyyaml_is_named_instead_of_the_certificates_that_a_new_cluster_would_get() -> None:
+    task = prepare("26.1.0", 1, es1={"problems": [Problem("no-yaml", "no PyYAML", "Install it", "es1").facts()]})
+    task.variables["preflight_certificates"] = True
+    refusal = mock.patch.object(requirements.node_certificates, "check_folder", side_effect=TaskFailure("none"))
+    with refusal, pytest.raises(TaskFailure, match="no-yaml: es1"):
+        requirements.check(task)
+
+
 def test_the_purpose_comes_from_the_variables_of_the_play() -> None:
     assert requirements.Purpose.read(make_task()) == requirements.Purpose(release_hold=[])
     given = {"preflight_starts": False, "preflight_other_version": "yes", "release_hold": "a,b", "new_cluster": "c"}
