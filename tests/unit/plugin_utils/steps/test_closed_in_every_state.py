@@ -17,6 +17,7 @@ closes its replication port        take_over, a restore to 5.x, --limit, a flush
 from __future__ import annotations
 
 import contextlib
+import os
 import shutil
 import subprocess
 import typing as t
@@ -302,11 +303,12 @@ def test_only_a_deployment_starts_a_cluster_that_has_never_run(playbook: str, co
 # -- the metadata of streams -------------------------------------------------------------------------------------------
 
 ACL = {"user_streams": {"write": ["ops"], "delete": ["ops"]}}
+WORKER = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0")[2:])  # two workers can run tests of this file at once
 
 
 @pytest.fixture
 def nodes() -> t.Iterator[Nodes]:
-    with Nodes({"127.0.233.9": "Master"}, version="4.1.4.0") as made:
+    with Nodes({f"127.233.{WORKER}.9": "Master"}, version="4.1.4.0") as made:
         yield made
 
 

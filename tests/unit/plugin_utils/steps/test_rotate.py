@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import functools
+import os
 import time
 import typing as t
 from dataclasses import replace
@@ -51,7 +52,9 @@ from tests.doubles.certificates import authority
 from tests.doubles.steps import make_task
 
 HOSTS = ("es1", "es2", "es3")
-LEADER = "127.0.177.1"
+WORKER = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0")[2:])  # two workers can run tests of this file at once
+NET = f"127.177.{WORKER}"
+LEADER = f"{NET}.1"
 SHOP = {"name": "shop", "generate_password": True}
 KEPT = Secrets("admin", "old", "first-admin", "first-ops", cluster="orders", users={"shop": "of-shop"})
 
@@ -122,7 +125,7 @@ def site(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> t.Iterator[Site]:
 
 def make(version: str = "26.0.4", hosts: t.Sequence[str] = HOSTS, *, check: bool = False, **given: object) -> t.Any:
     own = {"eventstore_version": version, "eventstore_discovery": "seeds", "eventstore_cluster_name": "orders"}
-    made = plan({host: {**own, "eventstore_int_ip": f"127.0.177.{host[-1]}"} for host in hosts})
+    made = plan({host: {**own, "eventstore_int_ip": f"{NET}.{host[-1]}"} for host in hosts})
     variables = {
         "preflight_plan": made,
         "ansible_play_hosts": list(hosts),
