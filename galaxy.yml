@@ -2,7 +2,7 @@
 ---
 namespace: eventstore
 name: cluster
-version: 4.0.0-dev
+version: 4.0.0
 readme: README.md
 authors:
   - The eventstore.cluster founders

@@ -3,4 +3,4 @@
 
 from __future__ import annotations
 
-VERSION = "4.0.0-dev"  # of the collection
+VERSION = "4.0.0"  # of the collection
