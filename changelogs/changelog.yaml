@@ -610,7 +610,7 @@ releases:
         - '``users`` and ``definitions`` give a scheduled scavenge the administrator''s
           new password, so ``site`` is no longer needed for that. They fail if they
           have changed that password and cannot log in to a host with this job.'
-      release_summary: "This release keeps a cluster with the default settings safe\
+      release_summary: "Commit ``32dc2262``. This release keeps a cluster with the default settings safe\
         \ for its whole life. ``apply`` brings it to what the inventory says, ``rotate_secrets``\
         \ replaces\nits secrets, and its certificates need no renewal for ten years.\
         \ Backups and the files on the hosts stay readable.\n`Limits <docs/docsite/rst/limits.rst>`__\

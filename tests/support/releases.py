@@ -27,6 +27,7 @@ COMMITS = {
     "2.11.0": "d4c8bd11",
     "2.12.0": "2965c02c",
     "3.0.0": "98b6bb1c",
+    "4.0.0": "32dc2262",
 }
 _PARTS = ("es_manager", "galaxy.yml", "meta", "playbooks", "plugins", "roles")
 
