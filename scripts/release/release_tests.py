@@ -32,7 +32,7 @@ from scripts.test import APART, BIN, CI_SCENARIOS, SKIPPED  # noqa: E402 -- need
 DURATIONS = ROOT / "tests/durations.json"
 PASSES = ROOT / "tests/passed.json"
 LOGS = ROOT / ".cache/release-tests"
-AT_ONCE = 2  # one job computes while the other waits for nodes
+AT_ONCE = 3  # a job often waits for nodes, so two would leave a quarter of two cores idle
 PART_S = 50 * 60  # which leaves five minutes for a slower day
 # What a job without a recorded duration counts as.
 UNRECORDED_TEST_S, UNRECORDED_JOB_S = 120, 900
