@@ -631,8 +631,9 @@ releases:
         \ the bans, the firewall and the\n   scheduled jobs, and restarts no node.\
         \ If it creates ``certificates/ca/addresses``, commit that file.\n6. Run ``rolling_restart``,\
         \ which restarts only the servers that need it. That includes every built-in\
-        \ manager, with its nodes. Then run ``status``. It has\n   new checks, and\
-        \ prints the cure for each that fails.\n7. Add ``&keepAliveInterval=10000&keepAliveTimeout=10000``\
+        \ manager, with its nodes. A single node is down during its\n   restart, so\
+        \ confirm that with ``-e stop_cluster=NAME``. Then run ``status``. It has new\
+        \ checks, and prints the cure for each that fails.\n7. Add ``&keepAliveInterval=10000&keepAliveTimeout=10000``\
         \ to the connection strings of your gRPC clients.\n8. Read the security fixes\
         \ below. Most of them say how to repair what an earlier release has left behind.\n\
         9. Run ``apply``, which should find nothing to do. From now on, it runs the\
